@@ -1,13 +1,12 @@
-// Compiles src into JavaScript and type declarations. The output directory is the first argument, or else dist.
+// Compiles src into JavaScript and type declarations in dist.
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import '../../web/link-sdk.mjs';
+import { join } from 'node:path';
 
 const cwd = import.meta.dirname;
-const dist = resolve(cwd, process.argv[2] ?? 'dist');
-if (!process.argv[2]) rmSync(dist, { recursive: true, force: true });
+const dist = join(cwd, 'dist');
+rmSync(dist, { recursive: true, force: true });
 execFileSync('node_modules/.bin/tsc', ['-p', 'tsconfig.build.json', '--outDir', dist], { cwd, stdio: 'inherit' });
 
 // The compiler leaves the .ts extension in declarations and in the URLs of workers.

@@ -28,7 +28,7 @@ async function followGuide(reader, server) {
   const [network, site] = [await reader.link(), await reader.link()];
   Object.assign(reader.env, small);
   reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
-  await reader.runs(`node '${resolvePath('../../sdk/typescript/pack.mjs')}' kith-sdk.tgz`);
+  await reader.runs(`'${resolvePath('../../sdk/typescript/pack')}' 0.1.0 . && mv kith_*.tgz kith-sdk.tgz`);
   for (const { name, code: written } of await codeBlocks('guide')) {
     const code = written
       .replace('kith dev --keep', server ?? '$&')
@@ -164,24 +164,83 @@ test('the function for answers fills a gap, begins again with the model, and end
   await shows(undefined);
 });
 
-test('a back end signs tokens, manages a group with a key, and fetches a file as its author', async (reader) => {
+/** backend starts the server of the backend guide. `edit` can change the guide's kith.toml. */
+async function backend(reader, edit = (config) => config) {
   Object.assign(reader.env, small, { KITH_CONFIG: 'kith.toml' });
   const code = Object.fromEntries((await codeBlocks('backend')).map((b) => [b.name, b.code]));
   await reader.runs(code.secret);
-  for (const name of ['kith.toml', 'token.mjs']) await reader.adds(name, code[name]);
+  await reader.adds('kith.toml', edit(code['kith.toml']));
+  await reader.adds('token.mjs', code['token.mjs']);
   const ready = JSON.parse(await reader.starts('kith serve --json', /^({.*"internal".*})\n/m));
   const at = new URL(ready.http).host;
   reader.env.KITH_LISTEN__INTERNAL = new URL(ready.internal).host;
   const runs = (commands) => reader.runs(commands.replaceAll(defaultAddress, at));
-  reader.env.TOKEN = await runs(
-    `node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('ann', 'phone'))"`,
-  );
-  const ann = async (path, body) =>
-    JSON.parse(
-      await runs(
-        `curl -s "http://${defaultAddress}/v1/${path}" -H "Authorization: Bearer $TOKEN" --json '${JSON.stringify(body)}'`,
-      ),
+  const sign = (user) =>
+    runs(
+      `node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('${user}', 'phone'))"`,
     );
+  const createKey = async (scopes) => (await runs(`kith key create test --scope ${scopes}`)).trim();
+  const caller = (token, user) => async (method, request) => {
+    const headers = { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json', Connection: 'close' };
+    if (user) headers['Kith-User'] = user;
+    const response = await fetch(`http://${at}/v1/${method}`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(request),
+    });
+    return response.json();
+  };
+  return { code, runs, sign, createKey, caller };
+}
+
+/** contactSeller creates two users with a server key, and sends three messages from the buyer to the seller. */
+async function contactSeller({ createKey, caller }) {
+  const key = await createKey('users,read,write');
+  for (const user_id of ['buyer', 'seller']) await caller(key)('Users.Create', { user_id });
+  const buyer = caller(key, 'buyer');
+  const { conversation_id } = await buyer('Directs.Open', { user_id: 'seller' });
+  const send = () => buyer('Messages.Send', { conversation_id, content: { text: { text: 'Is it available?' } } });
+  for (let i = 0; i < 3; i++) assert.ok((await send()).seq);
+  const seller = caller(key, 'seller');
+  const unread = async () => (await seller('Dialogs.List', { totals: true })).totals?.unread ?? 0;
+  return { conversation_id, send, seller, unread };
+}
+
+test("with the backend guide's configuration, a buyer's messages are unread for the seller", async (reader) => {
+  const { send, unread } = await contactSeller(await backend(reader));
+  assert.equal((await send()).reason, undefined);
+  await until(4, unread);
+});
+
+test('with message requests, a buyer is limited until the backend accepts for the seller', async (reader) => {
+  const guide = await backend(reader, (config) => config.replace('policy.message_requests = false', ''));
+  const { conversation_id, send, seller, unread } = await contactSeller(guide);
+  assert.equal((await send()).reason, 'message_request_limit_reached');
+  assert.equal(await unread(), 0);
+  await seller('Directs.Accept', { conversation_id });
+  assert.equal((await send()).reason, undefined);
+  await until(4, unread);
+});
+
+test('a backend gets tokens for a stored tenant, but not for a configured one without accounts', async (reader) => {
+  const { code, runs, createKey, caller } = await backend(reader);
+  const acme = caller(await createKey('sign_in'));
+  for (const method of ['Users.Token', 'Users.SetPassword'])
+    assert.equal((await acme(method, { user_id: 'ann' })).reason, 'sign_in_not_enabled');
+  const { access_token } = JSON.parse((await runs(code.issue)).trim().split('\n').at(-1));
+  assert.ok((await caller(access_token)('Groups.Create', { request_id: '1', name: 'Notes' })).conversation_id);
+});
+
+test('a backend gets tokens for a configured tenant with built-in accounts', async (reader) => {
+  const { createKey, caller } = await backend(reader, (config) => config.replace(/keys\.hs256.*/, 'accounts = "kith"'));
+  const acme = caller(await createKey('sign_in'));
+  assert.ok((await acme('Users.Token', { user_id: 'ann', device_id: 'phone' })).access_token);
+});
+
+test('a backend signs tokens, manages a group with a key, and fetches a file as its author', async (reader) => {
+  const { code, runs, sign, createKey, caller } = await backend(reader);
+  reader.env.TOKEN = await sign('ann');
+  const ann = caller(reader.env.TOKEN);
   const { conversation_id } = await ann('Groups.Create', { request_id: 'own', name: 'Notes' });
   assert.doesNotMatch(await runs(code.key), /"status"/);
 
@@ -195,7 +254,7 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
     REF: ref,
     CHAT: conversation_id,
     SEQ: seq,
-    KEY: (await runs('kith key create mirror --scope read')).trim(),
+    KEY: await createKey('read'),
   });
   assert.equal(await runs(`${code.file}cat file`), 'hello');
   assert.match(

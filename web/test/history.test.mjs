@@ -89,6 +89,8 @@ browserTest('a flood of messages is drawn in batches, so the page does not freez
     window.drawn = 0;
     new MutationObserver(() => window.drawn++).observe(log, { childList: true, subtree: true });
   });
+  // An unanswered read marker would make the page replace its socket.
+  await until(0, async () => (await ann.dialog(talk)).state.unread ?? 0);
   const flood = 400;
   ann.link.silence(); // The messages arrive in one burst, however slowly they were sent.
   await Promise.all(Array.from({ length: flood }, (_, n) => bob.says(talk, `m-${n}`)));

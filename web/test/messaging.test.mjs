@@ -174,6 +174,35 @@ browserTest('a slow sync shows a banner, and outlasts the five-second timeout of
   await ann.page.getByText('Updating…').waitFor({ state: 'detached' });
 });
 
+browserTest('a dead socket is replaced when the network or the page returns', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  const sockets = [];
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    const state = { dead: false };
+    sockets.push(state);
+    // Drop only events and the probe, so that neither a stalled request nor a missing ping replaces the socket.
+    const server = socket.connectToServer();
+    const forward = (to, dropped) => (data) => {
+      for (const line of data.split('\n')) if (line && !(state.dead && line.includes(dropped))) to.send(line);
+    };
+    socket.onMessage(forward(server, 'Messages.Limits'));
+    server.onMessage(forward(socket, '"push"'));
+  });
+  await ann.page.reload();
+  await bob.says(talk, 'connected');
+  await ann.sees('connected');
+  for (const type of ['online', 'visibilitychange']) {
+    const count = sockets.length;
+    sockets.at(-1).dead = true;
+    await bob.says(talk, `before ${type}`);
+    await ann.page.evaluate((type) => document.dispatchEvent(new Event(type, { bubbles: true })), type);
+    await until(true, () => sockets.length > count);
+    await bob.says(talk, `after ${type}`);
+    await ann.sees(`before ${type}`);
+    await ann.sees(`after ${type}`);
+  }
+});
+
 browserTest('what was read elsewhere while the network was gone is read here, too', async (fixture) => {
   const { ann, bob } = await fixture.chat();
   const choir = await fixture.group('Choir', bob, ann);

@@ -26,13 +26,13 @@ async function serveApp(t) {
   await writeFile(join(root, 'package.json'), '{}');
   await writeFile(join(root, 'index.html'), page(setup));
   await writeFile(join(root, 'plain.html'), page(setup.replace('[encryption]', '[]')));
-  await run('node', join(sdk, 'pack.mjs'), join(root, 'sdk.tgz'));
+  await run(join(sdk, 'pack'), '0.1.0', root);
   await run(
     'npm',
     'install',
     '--prefer-offline',
     '--no-audit',
-    './sdk.tgz',
+    './kith_0.1.0_sdk_typescript.tgz',
     .../^npm install (.*)/m.exec(guide)[1].split(' '),
   );
   const inNode = run('node', '-e', 'import("@kith/sdk/encryption").then((m) => m.createEncryption())');
@@ -214,8 +214,9 @@ async function linksAndRestores(laptop, phone, chat) {
 async function lacksPlugin(plain, peer, chat, stranger) {
   await plain.shows(chat, ...Array(3).fill('encrypted'));
   await peer.sends(chat, 'live');
-  await plain.sends(chat, 'refused');
-  await plain.shows(chat, ...Array(4).fill('encrypted'), 'encryption_required');
+  await plain.shows(chat, ...Array(4).fill('encrypted'));
+  const send = ([chat, text]) => kith.send(chat, text).catch((error) => error.reason);
+  assert.equal(await plain.run(send, [chat, marker]), 'encryption_required');
   const sendFile = ([chat, name]) => kith.sendFile(chat, new File([name], name)).catch((error) => error.reason);
   assert.equal(await plain.run(sendFile, [chat, marker]), 'encryption_required');
   await plain.shows(await sendsBeforeSync(plain, stranger), 'encryption_required');

@@ -18,6 +18,7 @@ const isList = (value: unknown) => Array.isArray(value) && value.every((item) =>
 
 function isValid([key, value]: [string, unknown]): boolean {
   if (key === 'token') return typeof value === 'string';
+  if (key === 'paging') return typeof value === 'boolean';
   return isList(key.startsWith('log:') ? (value as Log | undefined)?.rows : value);
 }
 
@@ -98,5 +99,5 @@ export function createCache(storage: Storage, onError: (error: unknown) => void,
     return flush();
   }
 
-  return { load, autosave, takeOver, close };
+  return { load, autosave, flush, takeOver, close };
 }

@@ -20,6 +20,8 @@ export interface Chat {
   archived: boolean;
   /** Set for a message request that the user has not accepted. */
   isRequest: boolean;
+  /** Set for an end-to-end encrypted chat. Without the encryption plugin, sending fails with `encryption_required`. */
+  encrypted: boolean;
   /** The API's item, with all other fields. */
   dialog: DialogItem;
 }
@@ -31,7 +33,8 @@ export const displayName = (user: PersonItem): string =>
   fullName(user.contact_name) || fullName(user) || user.username || user.user_id || '';
 
 /** listChats returns the chat list. It omits hidden and deleted chats, tribes, threads and the user's empty page. */
-export function listChats({ store, people, serverNow }: Core, { ids }: SentMessages): Chat[] {
+export function listChats(core: Core, { ids }: SentMessages): Chat[] {
+  const { store, people, serverNow } = core;
   const isListed = (d: Dialog) =>
     ['chats', 'archive', 'requests'].includes(folderOf(d)) &&
     !d.state?.deleted &&
@@ -43,13 +46,15 @@ export function listChats({ store, people, serverNow }: Core, { ids }: SentMessa
       const { conversation_id: id = 0, peer, state: { last, unread = 0 } = {} } = dialog;
       return {
         id,
-        title: dialog.info?.name || (peer ? displayName(people.person(peer)) : ''),
+        title: dialog.info?.name || (peer ? displayName(people.recentPerson(peer)) : ''),
         unread,
-        lastMessage: last?.type === 'MessageSent' && !last.body.revoked ? fromEvent(id, last, ids) : undefined,
+        lastMessage:
+          last?.type === 'MessageSent' && !last.body.revoked ? fromEvent(core, id, last, ids, dialog.state) : undefined,
         peer,
         muted: isMuted(dialog, serverNow()),
         archived: Boolean(dialog.settings?.archived),
         isRequest: dialog.side === 'ASKED',
+        encrypted: Boolean(dialog.info?.encrypted),
         dialog,
       };
     });

@@ -15,22 +15,29 @@ const syncPage = (head: number, ...events: object[]) => ({
   token: `${head}`,
   dialogs: [{ dialog: { conversation_id: 1, info: { type: 'GROUP' }, state: { head } }, through: head, events }],
 });
+function truncatedPage(event: { seq: number }) {
+  const { token, dialogs } = syncPage(event.seq, event);
+  return { token, dialogs: [{ ...dialogs[0], more: true }] };
+}
 const settle = () => vi.advanceTimersByTimeAsync(500);
 
 /** open returns a client whose chat 1 has one message. Each later request waits for `reply`. */
 async function open(options: Partial<ClientOptions> = {}) {
   const requests: { id: number; method: string }[] = [];
+  const sockets: object[] = [];
   let receive = (_frame: object) => {};
   class FakeSocket {
     onopen?: () => void;
     onmessage?: (event: object) => void;
     constructor() {
+      sockets.push(this);
+      requests.length = 0;
       receive = (frame) => this.onmessage?.({ data: JSON.stringify(frame) });
       queueMicrotask(() => this.onopen?.());
     }
     send(text: string) {
       for (const { id, connect, rpc } of text.split('\n').map((line) => JSON.parse(line))) {
-        if (connect) queueMicrotask(() => receive({ id, connect: { ping: 25, subs: { 'c:1': {} } } }));
+        if (connect) queueMicrotask(() => receive({ id, connect: { ping: 600, pong: true, subs: { 'c:1': {} } } }));
         else requests.push({ id, method: rpc?.method });
       }
     }
@@ -57,7 +64,10 @@ async function open(options: Partial<ClientOptions> = {}) {
   await reply('Dialogs.Sync', syncPage(5));
   const timeline = kith.timeline(1);
   await reply('Messages.History', { events: [message(5, 'first')], more_before: true });
-  return { kith, timeline, reply, push, texts: () => timeline.messages.value.map((m) => m.text) };
+  await reply('Reactions.List', {});
+  const sent = () => requests.flatMap((request) => request.method ?? []);
+  const frame = (data: object) => receive(data);
+  return { kith, timeline, reply, push, frame, sent, sockets, texts: () => timeline.messages.value.map((m) => m.text) };
 }
 
 beforeEach(() => void vi.useFakeTimers());
@@ -108,6 +118,119 @@ test('an event after a gap waits for the sync', async () => {
   expect(texts()).toEqual(['first']);
   await reply('Dialogs.Sync', syncPage(7, message(6, 'second'), message(7, 'third')));
   expect(texts()).toEqual(['first', 'second', 'third', 'fourth']);
+});
+
+test('listeners get missed events once and in order, whether they come live or from the sync', async () => {
+  const { kith, push, reply } = await open();
+  const seqs: unknown[] = [];
+  kith.events.subscribe((event) => event.type !== 'Connected' && seqs.push(event.seq ?? event.type));
+  await push(message(6, 'live'));
+  kith.reconnect();
+  await settle();
+  await push(message(8, 'overtakes the sync'));
+  await reply('Dialogs.Sync', syncPage(9, ...[6, 7, 8, 9].map((seq) => message(seq, 'synced'))));
+  await push(message(9, 'late'));
+  await push(message(10, 'live'));
+  expect(seqs).toEqual([6, 7, 8, 9, 10]);
+  await reply('Dialogs.Sync', truncatedPage(message(50, 'after a long gap')));
+  expect(seqs.slice(5)).toEqual(['AccessChanged', 50]);
+});
+
+test('a sync that omits only events that arrived live keeps the history', async () => {
+  const { kith, push, reply, texts } = await open();
+  await push(message(6, 'second'));
+  kith.reconnect();
+  await reply('Dialogs.Sync', truncatedPage(message(7, 'third')));
+  expect(texts()).toEqual(['first', 'second', 'third']);
+  kith.reconnect();
+  await reply('Dialogs.Sync', truncatedPage(message(9, 'after a gap')));
+  expect(texts()).toEqual(['after a gap']);
+});
+
+test('a sync that was interrupted between pages is followed by another', async () => {
+  const { kith, reply, texts } = await open();
+  kith.reconnect();
+  await reply('Dialogs.Sync', { token: 'page 2', more: true });
+  kith.reconnect();
+  await reply('Dialogs.Sync', { token: 'as of the first page' });
+  await reply('Dialogs.Sync', syncPage(6, message(6, 'sent while offline')));
+  expect(texts()).toEqual(['first', 'sent while offline']);
+});
+
+test('unchanged messages and chats keep their identity', async () => {
+  const { kith, timeline, push, reply } = await open();
+  const [first] = timeline.messages.value;
+  await push(message(6, 'second'));
+  const messages = timeline.messages.value;
+  expect(messages[0]).toBe(first);
+  const resync = async () => {
+    kith.reconnect();
+    await reply('Dialogs.Sync', syncPage(6, message(6, 'second')));
+    return kith.chats.value;
+  };
+  expect(await resync()).toBe(await resync());
+  expect(timeline.messages.value).toBe(messages);
+});
+
+test('the stall timeout doubles up to its cap, and a response resets it', async () => {
+  const { kith, reply, sockets } = await open();
+  async function secondsUntilReplaced() {
+    const start = Date.now();
+    const count = sockets.length;
+    while (sockets.length === count && Date.now() - start < 100_000) await vi.advanceTimersByTimeAsync(100);
+    return Math.round((Date.now() - start) / 1000);
+  }
+  await kith.send(1, 'unanswered');
+  for (const seconds of [10, 20, 40, 80, 80]) expect(await secondsUntilReplaced()).toBe(seconds);
+  await reply('Messages.Send', { seq: 6 });
+  await reply('Dialogs.Sync', syncPage(5));
+  expect(await secondsUntilReplaced()).toBe(100); // An idle socket stays.
+  await kith.send(1, 'unanswered');
+  expect(await secondsUntilReplaced()).toBe(10);
+});
+
+test('a return to the foreground keeps a socket that answers', async () => {
+  const { kith, reply, sockets } = await open({ stayConnected: true });
+  kith.setForeground(true);
+  await reply('Messages.Limits', {});
+  expect(sockets).toHaveLength(1);
+  kith.setForeground(true);
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(sockets).toHaveLength(2);
+});
+
+test('an oversized call fails without being sent', async () => {
+  const { kith, sent } = await open();
+  await expect(kith.call('Groups.Create', { request_id: '1', name: '字'.repeat(22_000) })).rejects.toMatchObject({
+    code: 'too_large',
+  });
+  expect(sent()).toEqual([]);
+});
+
+test('reactions are refetched only without a signal, and again if they change during the request', async () => {
+  const { timeline, push, frame, reply, sent } = await open();
+  const reacted = (seq: number) => ({ type: 'Reacted', seq, by: 'bob', body: { seq: 5 } });
+  const likes = (count: number) => ({ seq: 5, counts: [{ emoji: '👍', count }] });
+  const count = () => timeline.messages.value[0]!.reactions[0]?.count;
+  const pushed = push(reacted(6));
+  frame({ push: { message: { data: { type: 'ReactionCountsChanged', channel: 'c:1', by: 'bob', body: likes(1) } } } });
+  await pushed;
+  expect([count(), sent()]).toEqual([1, []]);
+  await push(reacted(7));
+  await push(reacted(8));
+  await reply('Reactions.List', { messages: [likes(2)] });
+  await reply('Reactions.List', { messages: [likes(3)] });
+  expect([count(), sent()]).toEqual([3, []]);
+});
+
+test('userId opens the data of a user who was not the last, without a token', async () => {
+  const storage = memoryStorage();
+  await (await open({ storage })).kith.close();
+  const { kith: other } = await open({ storage, token: tokenOf('cat') });
+  await other.close();
+  const getToken = () => new Promise<string>(() => {});
+  const kith = await KithClient.open({ ...other.options, token: undefined, getToken, userId: 'ann' });
+  expect([kith.userId, kith.chats.value.length]).toEqual(['ann', 1]);
 });
 
 test('a slow history page does not bring back a deleted message', async () => {

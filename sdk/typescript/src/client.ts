@@ -2,13 +2,15 @@ import { batch, computed, signal, type ReadonlySignal } from '@preact/signals-co
 import { createCache } from './cache.ts';
 import { countUnread, listChats, type Chat } from './chat.ts';
 import { codeSignedOut, createCore, type Core, type Person, type SyncEvent } from './core.ts';
-import { guardEncryptedChats } from './encrypted-chats.ts';
+import { createDeliveryReports } from './delivery.ts';
+import { encryptionRequired, guardEncryptedChats } from './encrypted-chats.ts';
 import { fromProblem, KithError } from './errors.ts';
 import { Files, type DownloadOptions, type SendFileOptions, type UploadOptions } from './files.ts';
 import { post, withToken } from './http.ts';
-import { empty, find, fromPage } from './log.ts';
+import { createLifecycle } from './lifecycle.ts';
+import { find, fromPage } from './log.ts';
 import type { Method, Reply, Request } from './methods.ts';
-import { observable } from './observable.ts';
+import { observable, observableList } from './observable.ts';
 import { createOutbox, loadOutbox, trackSentMessages, type Outbox } from './outbox.ts';
 import { platform } from './platform.ts';
 import { watchUser, type WatchedUser } from './presence.ts';
@@ -56,6 +58,13 @@ export interface ClientOptions {
   getToken?(): Promise<string>;
   /** A session of Kith's built-in sign-in. */
   auth?: Auth;
+  /**
+   * The expected user. If the storage has their data, `open` returns it without waiting for a token. A token of
+   * another user ends the session with the reason `session_mismatch`.
+   */
+  userId?: string;
+  /** Keeps the socket open after `setForeground(false)`, as a browser tab or an app with calls needs. */
+  stayConnected?: boolean;
   /** Holds the cache and the outbox. The default is memory, so unsent messages are lost when the app exits. */
   storage?: Storage;
   /** Optional modules, such as encryption. */
@@ -86,7 +95,7 @@ export interface PluginHandle {
   erase?(options: { keepOutbox: boolean }): unknown;
 }
 
-/** Status is `connecting` while offline. After `signed_out` or `closed`, open a new client to continue. */
+/** Status is `connecting` while offline or in the background. After `signed_out` or `closed`, open a new client to continue. */
 export type Status = 'connecting' | 'syncing' | 'online' | 'signed_out' | 'closed';
 
 const toContent = (content: string | Content) => (typeof content === 'string' ? { text: { text: content } } : content);
@@ -107,7 +116,10 @@ export class KithClient {
   readonly outbox: Outbox;
   /** The bytes sent so far by running `sendFile` uploads, by message ID. */
   readonly uploadProgress: ReadonlySignal<ReadonlyMap<string, number>>;
-  /** Live events and signals. Changes that arrive by sync are not reported. `subscribe` returns a function that unsubscribes. */
+  /**
+   * Events and signals. A chat's events arrive once and in order, including the latest 20 that were missed while
+   * offline. AccessChanged replaces any others. `subscribe` returns a function that unsubscribes.
+   */
   readonly events: { subscribe(listener: (event: SyncEvent) => void): () => void };
   /** timeline opens a live view of a chat. Close it when it leaves the screen. */
   readonly timeline: (chatId: number) => Timeline;
@@ -120,6 +132,7 @@ export class KithClient {
   readonly #cache: ReturnType<typeof createCache>;
   readonly #files: Files;
   readonly #push: ReturnType<typeof createPush>;
+  readonly #lifecycle: ReturnType<typeof createLifecycle>;
   readonly #plugins: PluginHandle[] = [];
   readonly #ended = signal<'signed_out' | 'closed' | undefined>(undefined);
   readonly #pins = new Set<string>();
@@ -159,6 +172,18 @@ export class KithClient {
     const { closeCode, connected } = core.connection;
     const sent = trackSentMessages(core);
     guardEncryptedChats(core, (method, request) => this.callServer(method, request));
+    const deliveries = createDeliveryReports(core);
+    this.#lifecycle = createLifecycle(core, {
+      stayConnected: options.stayConnected,
+      saveCache: async () => this.#stopping ?? this.#cache.flush(),
+      hasWork: () =>
+        core.sync.catchingUp.value ||
+        core.outbox.items.value.some((item) => !item.error) ||
+        sent.acknowledged.value.length > 0 ||
+        deliveries.pending.value.size > 0 ||
+        [...core.store.dialogs.value.values()].some((d) => d.pendingRead),
+    });
+    const { flush } = this.#lifecycle;
     const stopped = computed(() => {
       if (this.#ended.value === 'closed') return new KithError('offline', 'the client is closed');
       return this.#ended.value && new KithError('unauthorized', 'the user is signed out');
@@ -167,11 +192,11 @@ export class KithClient {
       () => this.#ended.value ?? (!connected.value ? 'connecting' : core.sync.catchingUp.value ? 'syncing' : 'online'),
       core.onError,
     );
-    this.chats = observable(() => listChats(core, sent), core.onError);
+    this.chats = observableList(() => listChats(core, sent), core.onError);
     this.unreadCount = observable(() => countUnread(this.chats.value), core.onError);
-    this.outbox = createOutbox(core, stopped, Boolean(options.storage?.sharedName), options.maxOutbox);
+    this.outbox = createOutbox(core, stopped, Boolean(options.storage?.sharedName), flush, options.maxOutbox);
     this.events = { subscribe: core.sync.onEvent };
-    this.timeline = createTimelines(core, sent);
+    this.timeline = createTimelines(core, sent, { onOpenDirect: deliveries.add, onRead: flush });
     this.watchUser = shared((id: string, chat?: number) => watchUser(core, id, chat));
     const ended = new AbortController();
     this.#ended.subscribe((status) => status && ended.abort());
@@ -222,12 +247,16 @@ export class KithClient {
     return (await this.call('Directs.Open', { user_id: userId })).conversation_id!;
   }
 
-  /** send queues a message, and returns its ID once it is stored. `fields` sets more of the request, such as `reply`. */
-  send(
+  /**
+   * send queues a message, and returns its ID once it is stored. `fields` sets more of the request, such as `reply`.
+   * Without the encryption plugin, it rejects with the reason `encryption_required` for an encrypted chat.
+   */
+  async send(
     chatId: number,
     content: string | Content,
     fields?: Omit<Request<'Messages.Send'>, 'conversation_id' | 'content' | 'request_id'>,
   ): Promise<string> {
+    if (this.core.encrypted.has(chatId) && !this.core.hooks.fileEncryption) throw encryptionRequired();
     this.#typingIn.delete(chatId);
     return this.outbox.enqueue('Messages.Send', { ...fields, conversation_id: chatId, content: toContent(content) });
   }
@@ -247,6 +276,24 @@ export class KithClient {
     return this.outbox.enqueue('Messages.Revoke', { conversation_id: chatId, seq });
   }
 
+  /**
+   * react queues a replacement of the user's reactions to a message, and returns the outbox item's ID. An empty list
+   * removes them. The change shows at once, and is reverted if the item fails.
+   */
+  react(chatId: number, seq: number, emojis: readonly string[]): Promise<string> {
+    return this.outbox.enqueue('Reactions.React', { conversation_id: chatId, seq, emoji: [...emojis] });
+  }
+
+  /** accept queues the acceptance of a message request, and returns the outbox item's ID. */
+  accept(chatId: number): Promise<string> {
+    return this.outbox.enqueue('Directs.Accept', { conversation_id: chatId });
+  }
+
+  /** decline queues the removal of a message request, and returns the outbox item's ID. The sender is not told. */
+  decline(chatId: number): Promise<string> {
+    return this.outbox.enqueue('Directs.Decline', { conversation_id: chatId });
+  }
+
   /** sendFile queues a message with a copy of a file, and returns its ID. The upload resumes after a restart. */
   sendFile(chatId: number, file: Blob | Uint8Array, options: SendFileOptions = {}): Promise<string> {
     return this.#files.send(chatId, file, options);
@@ -264,12 +311,27 @@ export class KithClient {
 
   /** registerPush registers a push token, and waits while offline. Call it at each start. It needs the `push` consent. */
   registerPush(address: PushAddress): Promise<void> {
+    void this.#lifecycle.flush();
     return this.#push.register(address);
   }
 
-  /** setForeground reports whether the app is on screen. While it is, the user's devices get no message pushes. */
+  /**
+   * setForeground reports whether the app is on screen. While it is, the user's devices get no message pushes.
+   * In the background, the client sends for up to 5 seconds and then disconnects, unless `stayConnected` is set.
+   * It connects again briefly if the app sends a message or makes a call.
+   */
   setForeground(foreground: boolean): void {
+    this.#lifecycle.setForeground(foreground);
     this.#push.foreground.value = foreground;
+  }
+
+  /**
+   * reconnect replaces the socket at once. Call it when the network changes. Calls in flight fail with `offline`, and
+   * the outbox resends. It does nothing while the client is disconnected in the background.
+   */
+  reconnect(): void {
+    this.#fetchingToken = undefined; // The request may hang on the previous network.
+    this.core.connection.reconnect();
   }
 
   /** sendTyping shows that the user is typing. It is rate-limited and best effort, so call it on every keystroke. */
@@ -282,9 +344,9 @@ export class KithClient {
 
   /** call invokes any API method once. Use `outbox.enqueue` for a command that must survive being offline. */
   async call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
-    return (
-      (this.core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined) ?? this.callServer(method, request)
-    );
+    const send = () =>
+      (this.core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined) ?? this.callServer(method, request);
+    return method in httpMethods ? send() : this.#lifecycle.whileConnected(send);
   }
 
   /** callServer is like call, but bypasses plugins. Never pass it the content of an encrypted chat. */
@@ -369,8 +431,9 @@ export class KithClient {
   }
 
   async #open() {
-    const lastOwner = await this.#storage.lastOwner();
-    await Promise.race([this.#tryToken(), this.core.timers.sleep(networkTimeout)]);
+    const { token, userId } = this.options;
+    const lastOwner = await this.#storage.lastOwner(userId);
+    if (token || !userId || !lastOwner) await Promise.race([this.#tryToken(), this.core.timers.sleep(networkTimeout)]);
     const owner = parseToken(this.#token ?? '') ?? lastOwner;
     if (this.#ended.peek()) return;
     if (owner) await (this.#starting = this.#start(owner));
@@ -387,6 +450,7 @@ export class KithClient {
     for (let attempt = 0; !this.#ended.peek(); attempt++) {
       if (this.#token) return (this.#starting = this.#start(parseToken(this.#token)!));
       await this.core.timers.sleep(retryDelay(attempt, this.options.backoff));
+      await this.core.timers.until(() => !this.core.connection.paused.value);
       await this.#tryToken();
     }
   }
@@ -420,7 +484,7 @@ export class KithClient {
 
   /** selectLastOwner lets signOut erase the data of a session that had already ended when the client opened. */
   async #selectLastOwner() {
-    this.#owner = await this.#storage.lastOwner();
+    this.#owner = await this.#storage.lastOwner(this.options.userId);
     if (!this.#owner) return;
     await this.#storage.select(this.#owner);
     this.core.store.me.value = this.#owner.user;
@@ -449,7 +513,8 @@ export class KithClient {
     // Only encryption keys are stored under the device claim, so a backend may change it for other clients.
     const usesEncryption = Boolean(this.core.hooks.fileEncryption);
     const expected = this.#owner && { ...this.#owner, device: usesEncryption ? this.#owner.device : session.device };
-    if (expected && !isSameSession(expected, session)) {
+    const isOtherUser = this.options.userId && this.options.userId !== session.user;
+    if (isOtherUser || (expected && !isSameSession(expected, session))) {
       const error = new KithError('unauthorized', 'the token belongs to another user or device; open a new client', {
         reason: 'session_mismatch',
       });
@@ -458,6 +523,7 @@ export class KithClient {
       this.#stop().then(() => this.#clearMemory(), this.#report);
       throw error;
     }
+    this.#owner = expected;
     return (this.#token = session.token);
   }
 
@@ -505,7 +571,7 @@ export class KithClient {
     const { store, outbox } = this.core;
     batch(() => {
       store.dialogs.value = new Map();
-      for (const log of store.logs.values()) log.value = empty;
+      for (const chat of store.logs.keys()) store.clearLog(chat);
       outbox.items.value = [];
     });
   }

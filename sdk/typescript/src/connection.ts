@@ -1,10 +1,11 @@
 // WebSocket transport: typed API calls and server-pushed events over one Centrifuge connection.
 
-import { batch, signal } from '@preact/signals-core';
+import { batch, signal, untracked } from '@preact/signals-core';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
 import type { Context } from './context.ts';
 import type { Problem } from './errors.ts';
 import type { Method, Reply, Request } from './methods.ts';
+import { createStallDetector, observeSockets, stallTimeout } from './socket.ts';
 import type { Event, PersonItem } from './types.ts';
 
 /** Listener receives server-pushed events and connection changes. */
@@ -12,17 +13,25 @@ export interface Listener {
   /** `event` receives durable log events in order. `signal` receives ephemeral events. */
   event(channel: string, event: Event): void;
   signal(event: Event): void;
-  /** Called after each connect or reconnect. Signals sent while disconnected are lost. */
+  /** Called after each connect or reconnect. Only the user's own log is replayed, so the client must sync. */
   connected(): void;
-  /** Called when the client may have missed updates and must sync. */
-  needsSync(): void;
+  /** Called before a conversation's first event on this connection. */
+  subscribed(conversation: number): void;
+  /** Called when the server stops sending a conversation's events. */
+  unsubscribed(): void;
 }
 
-/**
- * Call timeouts in ms. The reply timeout is long because sync pages are slow on a poor network, and
- * retrying would only add traffic.
- */
-const timeouts = { connection: 5000, reply: 30_000 };
+/** How long a call waits for a connection, in ms. */
+const connectionTimeout = 5000;
+
+/** How long a call waits for its reply, in ms. Stall detection finds a dead socket sooner. */
+const replyTimeout = stallTimeout.max + stallTimeout.min;
+
+/** How long `probe` waits for its reply, in ms. */
+const probeTimeout = 800;
+
+/** The limit on a request's JSON, in bytes. A much larger request would make the server end the connection. */
+const maxRequestBytes = 64 * 1024;
 
 /** How long to stay subscribed after a chat is closed, in ms. Users often reopen it. */
 const unsubscribeDelay = 30_000;
@@ -40,6 +49,8 @@ export const codeSignedOut = 4502;
 export const codeExpired = 109;
 
 const offline: Problem = { code: 'offline', detail: 'no connection to the server' };
+
+const tooLarge: Problem = { code: 'too_large', detail: 'the request is too large' };
 
 function parseProblem(message: string): Problem {
   try {
@@ -60,7 +71,27 @@ export function createConnection(ctx: Context) {
   /** closeCode is the code of a terminal disconnect, or 0 if there has been none. */
   const closeCode = signal(0);
 
+  /** paused is true between `pause` and `resume`. */
+  const paused = signal(false);
+
+  /** started is true between `connect` and `disconnect`. */
+  const started = signal(false);
+
+  /** pongs counts the answers to the server's pings. */
+  const pongs = signal(0);
+
+  /** activeCalls is the number of calls that are waiting for the socket or for a reply. */
+  const activeCalls = signal(0);
+
+  const shouldConnect = () => started.value && !paused.value && !closeCode.value;
+  const stalls = createStallDetector(timers, reconnect);
   let client: Centrifuge | undefined;
+
+  /** When the current socket was created, in Unix ms, or 0 if there is none. */
+  let socketCreatedAt = 0;
+
+  /** Set if an expired token should be replaced without backoff. It applies to one attempt. */
+  let skipTokenBackoff = false;
 
   /** socket returns the Centrifuge client, for features that manage their own subscriptions. */
   const socket = () => client;
@@ -71,15 +102,27 @@ export function createConnection(ctx: Context) {
     client = new Centrifuge(`${ctx.url.replace('http', 'ws')}/connection/websocket`, {
       token,
       getToken: ctx.getToken,
-      websocket: ctx.websocket ?? null,
-      getData: async () => ctx.device(),
-      timeout: timeouts.reply,
+      websocket: observeSockets((ctx.websocket ?? WebSocket) as typeof WebSocket, {
+        onCreate() {
+          socketCreatedAt = Date.now();
+          stalls.start();
+        },
+        onClose() {
+          socketCreatedAt = 0;
+          stalls.stop();
+        },
+        onData: stalls.onData,
+        onPong: () => pongs.value++,
+      }),
+      getData: async () => ({ ...ctx.device(), lazy_channels: true }),
+      timeout: replyTimeout,
       minReconnectDelay: ctx.backoff?.min ?? 300,
       maxReconnectDelay: ctx.backoff?.max ?? 10_000,
     });
-    let joining = false; // True while a new connection reports its initial subscriptions.
+    let joining = false; // True while Centrifuge drops the previous connection's channels.
     const events: Partial<ClientEvents> = {
       connected: () => {
+        stalls.stop();
         joining = true;
         timers.after(0, () => {
           joining = false;
@@ -88,14 +131,18 @@ export function createConnection(ctx: Context) {
           connected.value = true;
           listener.connected();
         });
-        listener.needsSync(); // Sync even after a full recovery, because read markers are not in any log.
       },
-      // Later subscription changes mean that a conversation was added or crossed the large-conversation
-      // threshold, so they trigger a sync.
-      subscribed: (s) => {
-        if (s.wasRecovering ? !s.recovered : !joining) listener.needsSync();
+      subscribed: ({ channel }) => {
+        if (channel.startsWith('c:')) listener.subscribed(Number(channel.slice(2)));
       },
-      unsubscribed: () => listener.needsSync(),
+      unsubscribed: () => {
+        if (!joining) listener.unsubscribed();
+      },
+      error: ({ type, error }) => {
+        if (type !== 'connect' || error.code !== codeExpired || !skipTokenBackoff) return;
+        reconnect();
+        skipTokenBackoff = false;
+      },
       publication: (p) => queueEvent(() => listener.event(p.channel, p.data)),
       message: (m) => queueEvent(() => listener.signal(m.data)),
       connecting: () => {
@@ -110,7 +157,40 @@ export function createConnection(ctx: Context) {
     };
     for (const [name, handler] of Object.entries(events)) client.on(name as keyof ClientEvents, handler as () => void);
     closeCode.value = 0;
-    client.connect();
+    started.value = true;
+    if (!paused.value) client.connect();
+  }
+
+  /** reconnect replaces the socket at once. Calls in flight fail with `offline`. It does nothing while paused. */
+  function reconnect() {
+    untracked(() => {
+      client?.disconnect();
+      skipTokenBackoff = true;
+      if (shouldConnect()) client?.connect();
+    });
+  }
+
+  /** pause closes the socket until `resume`. Subscriptions are kept. */
+  function pause() {
+    paused.value = true;
+    client?.disconnect();
+  }
+
+  /** resume ends a pause, and connects with a new socket. */
+  function resume() {
+    paused.value = false;
+    reconnect();
+  }
+
+  /** probe replaces the socket unless it is new or answers promptly. Call it when the app may have been suspended. */
+  async function probe() {
+    if (!connected.peek()) {
+      if (Date.now() - socketCreatedAt > probeTimeout) reconnect();
+      return;
+    }
+    const cancel = timers.after(probeTimeout, reconnect);
+    await client?.rpc('Messages.Limits', {}).catch(() => {}); // Any cheap query will do, and so will an error.
+    cancel();
   }
 
   // Events are rendered in batches, because rendering thousands individually freezes the page for minutes.
@@ -154,6 +234,7 @@ export function createConnection(ctx: Context) {
   function disconnect() {
     client?.disconnect();
     client = undefined;
+    started.value = false;
   }
 
   /** call invokes an API method, normally over the WebSocket. It throws a KithError on failure. */
@@ -164,11 +245,16 @@ export function createConnection(ctx: Context) {
   async function callServer<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
     const overHttp = ctx.callHttp?.(method, request);
     if (overHttp) return overHttp as Promise<Reply<M>>;
-    if (!client) throw await ctx.toError(offline);
+    const json = JSON.stringify(request);
+    if (new TextEncoder().encode(json).length > maxRequestBytes) throw await ctx.toError(tooLarge);
+    activeCalls.value = activeCalls.peek() + 1;
     try {
-      if (!connected.value) await client.ready(timeouts.connection);
+      if (!connected.peek()) await timers.until(() => connected.value || !shouldConnect(), connectionTimeout);
+      if (!client || !connected.peek()) throw new Error('not connected');
       if (!('request_id' in request)) throttle.countRequest();
-      return (await inOrder(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
+      const response = client.rpc(method, request);
+      stalls.watch(response);
+      return (await inOrder(method + json, response)).data as Reply<M>;
     } catch (e) {
       const { code = 0, message = '' } = e as { code?: number; message?: string };
       if (code < 100) throw await ctx.toError(offline); // Centrifuge uses codes below 100 when it gets no response.
@@ -178,6 +264,7 @@ export function createConnection(ctx: Context) {
     } finally {
       deliver();
       replied = true;
+      activeCalls.value = activeCalls.peek() - 1;
     }
   }
 
@@ -251,5 +338,22 @@ export function createConnection(ctx: Context) {
     return () => owner.removeSubscription(subscription);
   }
 
-  return { connected, closeCode, socket, connect, disconnect, call, callServer, watch, watchPerson };
+  return {
+    connected,
+    closeCode,
+    paused,
+    pongs,
+    activeCalls,
+    socket,
+    connect,
+    reconnect,
+    pause,
+    resume,
+    probe,
+    disconnect,
+    call,
+    callServer,
+    watch,
+    watchPerson,
+  };
 }

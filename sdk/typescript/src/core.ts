@@ -6,6 +6,7 @@ import type { Context, CoreOptions } from './context.ts';
 import { createPins } from './encrypted-pins.ts';
 import { createOutboxQueue } from './outbox-queue.ts';
 import { createPeople } from './people.ts';
+import { createReactions } from './reactions.ts';
 import { createStore } from './store.ts';
 import { createSync } from './sync.ts';
 import { createThrottle } from './throttle.ts';
@@ -14,6 +15,7 @@ import { createTimers } from './timers.ts';
 export { codeExpired, codeSignedOut } from './connection.ts';
 export type { CoreOptions } from './context.ts';
 export { mustEncrypt, type PinStorage } from './encrypted-pins.ts';
+export { reportForeground } from './foreground.ts';
 export * from './outbox-item.ts';
 export type { OutboxPolicy } from './outbox-queue.ts';
 export type { Person } from './people.ts';
@@ -37,5 +39,6 @@ export function createCore(options: CoreOptions) {
   const people = createPeople(timers, connection.call);
   const outbox = createOutboxQueue(ctx, connection);
   const sync = createSync(ctx, connection, store, people, outbox);
-  return { ...ctx, connection, store, people, outbox, sync };
+  const reactions = createReactions(ctx, connection, store, outbox, sync);
+  return { ...ctx, connection, store, people, outbox, sync, reactions };
 }

@@ -7,6 +7,7 @@ import { textOf } from './text.ts';
 
 export type Dialog = DialogItem & {
   pendingRead?: number; // A read marker not yet sent to the server.
+  appliedThrough?: number; // The seq up to which this device has applied every event. `state.head` can be higher.
   unconfirmed?: boolean; // This device requires encryption, but the server lists the chat as unencrypted.
   visitor?: boolean; // The user is reading a public chat without having joined it.
 };

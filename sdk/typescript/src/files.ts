@@ -71,7 +71,7 @@ export class Files {
       core,
       {
         reload: (id) => this.#reload(id),
-        step: (item, index, options) => this.#step(item, index, options),
+        step: (item, index, options) => this.#stepUntilPaused(item, index, options),
         onProgress: (id, update) => update?.waits || this.#setProgress(id, update?.bytes),
       },
       closed,
@@ -134,6 +134,22 @@ export class Files {
     const { storage, outbox } = this.#kith.core;
     const [stored] = (await storage.read(`outbox:${id}`)).values();
     await (stored ? outbox.replace(stored as OutboxItem) : outbox.remove(id));
+  }
+
+  /** stepUntilPaused interrupts an upload when the client disconnects in the background. It resumes later. */
+  async #stepUntilPaused(item: OutboxItem, index: number, options: Required<TransferOptions>) {
+    const interrupted = new AbortController();
+    const interrupt = () => interrupted.abort();
+    options.signal.addEventListener('abort', interrupt);
+    const unsubscribe = this.#kith.core.connection.paused.subscribe((paused) => paused && interrupt());
+    try {
+      await this.#step(item, index, { ...options, signal: interrupted.signal });
+    } catch (error) {
+      throw interrupted.signal.aborted ? noResponse(error) : error;
+    } finally {
+      unsubscribe();
+      options.signal.removeEventListener('abort', interrupt);
+    }
   }
 
   async #step(item: OutboxItem, index: number, options: TransferOptions) {

@@ -12,6 +12,7 @@ export type { EnqueueOptions, OutboxItem } from './outbox-item.ts';
 export type { Outbox } from './outbox.ts';
 export type { Person } from './people.ts';
 export type { WatchedUser } from './presence.ts';
+export type { Reaction } from './reactions.ts';
 export type { SyncEvent } from './sync.ts';
 export type { Timeline } from './timeline.ts';
 export type { Backoff } from './timers.ts';

@@ -1,9 +1,11 @@
+import type { Core } from './core.ts';
 import { KithError } from './errors.ts';
-import { lastSeq, messagesOf, type Log, type Message as MessageEvent } from './log.ts';
+import { lastSeq, messagesOf, type Message as MessageEvent } from './log.ts';
 import type { OutboxItem } from './outbox-item.ts';
 import type { SentMessages } from './outbox.ts';
+import type { Reaction } from './reactions.ts';
 import { textOf } from './text.ts';
-import type { Content, Event } from './types.ts';
+import type { Content, DialogState, Event } from './types.ts';
 
 /** Message is a sent, pending or failed message. */
 export interface Message {
@@ -20,6 +22,10 @@ export interface Message {
   content: Content;
   status: 'pending' | 'sent' | 'failed';
   error?: KithError;
+  /** The reactions in order of first use, including the user's pending change. An open timeline keeps them current. */
+  reactions: readonly Reaction[];
+  /** Set on the user's own sent messages. It passes `sent` only in direct chats where both users share receipts. */
+  receipt?: 'sent' | 'delivered' | 'read';
   /**
    * Set for an encrypted message that this device cannot show. `encrypted`: the encryption plugin is absent or not
    * ready. `waiting`: the key has not arrived. `before_link`: it predates this device. `invalid`: it failed a check.
@@ -29,7 +35,18 @@ export interface Message {
   event?: Event<'MessageSent'>;
 }
 
-export function fromEvent(chat: number, event: MessageEvent, ids: SentMessages['ids']): Message {
+function receiptOf(seq: number, { peer_read = 0, peer_delivered = 0 }: DialogState = {}): Message['receipt'] {
+  if (seq <= peer_read) return 'read';
+  return seq <= peer_delivered ? 'delivered' : 'sent';
+}
+
+export function fromEvent(
+  { reactions, store }: Core,
+  chat: number,
+  event: MessageEvent,
+  ids: SentMessages['ids'],
+  state?: DialogState,
+): Message {
   const { seq, at, by = '', body } = event;
   const { content = {} } = body;
   const key = `${chat}:${seq}`;
@@ -41,6 +58,8 @@ export function fromEvent(chat: number, event: MessageEvent, ids: SentMessages['
     text: textOf(content).text ?? '',
     content,
     status: 'sent',
+    reactions: reactions.of(chat, seq),
+    ...(by === store.me.value && { receipt: receiptOf(seq, state) }),
     event,
     ...(content.encrypted && { placeholder: (body as { status?: Message['placeholder'] }).status ?? 'encrypted' }),
   };
@@ -49,7 +68,15 @@ export function fromEvent(chat: number, event: MessageEvent, ids: SentMessages['
 function fromItem(item: OutboxItem, sender: string): Message {
   const { id, at, error, request } = item as OutboxItem<'Messages.Send'>;
   const { content = {} } = request;
-  const message: Message = { id, sender, at, text: textOf(content).text ?? '', content, status: 'pending' };
+  const message: Message = {
+    id,
+    sender,
+    at,
+    text: textOf(content).text ?? '',
+    content,
+    status: 'pending',
+    reactions: [],
+  };
   return error ? { ...message, status: 'failed', error: new KithError(error.code, error.message, error) } : message;
 }
 
@@ -63,21 +90,22 @@ const fingerprint = ({ content, text }: Message) =>
       ?.sort(),
   ]);
 
-/** mergeMessages returns a log's messages, followed by the user's messages that are not in the log yet. */
+/** mergeMessages returns a chat's cached messages, followed by the user's messages that are not in the log yet. */
 export function mergeMessages(
+  core: Core,
   chat: number,
-  me: string,
-  log: Log,
-  outbox: readonly OutboxItem[],
   { acknowledged, ids }: SentMessages,
+  state?: DialogState,
 ): Message[] {
+  const me = core.store.me.value;
+  const log = core.store.log(chat).value;
   const sent = messagesOf(log)
     .filter((event) => !event.body.revoked)
-    .map((event) => fromEvent(chat, event, ids));
+    .map((event) => fromEvent(core, chat, event, ids, state));
   const unsent: Message[] = [];
   for (const ack of acknowledged.value)
     if (ack.chat === chat && ack.seq > (lastSeq(log) ?? 0)) unsent.push(fromItem(ack.item, me));
-  for (const item of outbox) {
+  for (const item of core.outbox.items.value) {
     if (item.method !== 'Messages.Send' || item.request.conversation_id !== chat) continue;
     const message = fromItem(item, me);
     // After a lost reply, the event of the message in flight arrives before its acknowledgment.

@@ -134,6 +134,9 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
     for (const lane of new Set(items.value.map(laneOf))) void drain(lane);
   }
 
+  /** backOff ends early if the connection does, so that the next connection resends at once. */
+  const backOff = (failures: number) => timers.until(() => !connected.value, retryDelay(failures, ctx.backoff));
+
   const activeLanes = new Set<unknown>();
 
   async function drain(lane: unknown) {
@@ -159,7 +162,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
       } catch (thrown) {
         const error = thrown as KithError;
         if (!error.retryable && !(policy.storeBeforeSend && error.code === 'storage')) markFailed(item, error);
-        else if (error.code !== 'blocked' || !block(item)) await timers.sleep(retryDelay(failures++, ctx.backoff));
+        else if (error.code !== 'blocked' || !block(item)) await backOff(failures++);
       }
       drainAll(); // Other lanes may have been waiting for this item.
     }

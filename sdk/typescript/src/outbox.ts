@@ -10,7 +10,7 @@ import type { Command } from './types.ts';
 /** The default limit on pending and failed items. */
 const defaultMaxItems = 1000;
 
-/** The limit on a request's JSON, in characters. A much larger request would make the server end the connection. */
+/** The limit on a stored request's JSON, in characters. */
 const maxRequestLength = 256 * 1024;
 
 /** The number of recently sent messages that keep their outbox ID as their message ID. */
@@ -37,11 +37,15 @@ export interface Outbox {
   flush(): Promise<void>;
 }
 
-/** createOutbox returns the public outbox. `stopped` holds an error once the client can no longer send. */
+/**
+ * createOutbox returns the public outbox. `stopped` holds an error once the client can no longer send. `onWork` is
+ * called when the app wants something sent.
+ */
 export function createOutbox(
   core: Core,
   stopped: ReadonlySignal<KithError | undefined>,
   sharedStorage: boolean,
+  onWork: () => void,
   maxItems = defaultMaxItems,
 ): Outbox {
   const queue = core.outbox;
@@ -78,10 +82,12 @@ export function createOutbox(
     } finally {
       storing.value = storing.peek() - 1;
     }
+    onWork();
     return item.id;
   }
 
   function flush() {
+    if (queue.items.peek().some((item) => !item.error)) onWork();
     let stop: () => void;
     return new Promise<void>((resolve, reject) => {
       stop = effect(() => {
@@ -93,8 +99,9 @@ export function createOutbox(
 
   async function retry(id: string) {
     const item = queue.get(id);
-    if (item?.error)
-      await queue.retry({ ...item, sentAt: undefined, afterSeq: mayBeSent(item) ? item.afterSeq : undefined });
+    if (!item?.error) return;
+    await queue.retry({ ...item, sentAt: undefined, afterSeq: mayBeSent(item) ? item.afterSeq : undefined });
+    onWork();
   }
 
   return { items: observable(() => queue.items.value, core.onError), enqueue, retry, discard: queue.remove, flush };
@@ -123,7 +130,7 @@ export async function loadOutbox({ storage, onError }: Core): Promise<OutboxItem
 export type SentMessages = ReturnType<typeof trackSentMessages>;
 
 /** trackSentMessages records what timelines need to match outbox items to their events, which have no request ID. */
-export function trackSentMessages({ connection, outbox, store, sync }: Core) {
+export function trackSentMessages({ connection, outbox, reactions, store, sync }: Core) {
   /** Messages that the server has acknowledged, but whose events have not been applied. */
   const acknowledged = signal<readonly { item: OutboxItem; chat: number; seq: number; connectionId: number }[]>([]);
   /** Outbox IDs by "chat:seq". */
@@ -139,6 +146,7 @@ export function trackSentMessages({ connection, outbox, store, sync }: Core) {
   };
 
   outbox.policy.onSuccess = (item, reply) => {
+    reactions.confirm(item);
     const chat = laneOf(item)!;
     if (store.dialogs.value.get(chat)?.info?.large && !store.openChats.has(chat)) sync.scheduleSync(); // No event will arrive.
     if (item.method !== 'Messages.Send') return;

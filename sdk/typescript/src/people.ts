@@ -8,10 +8,15 @@ import type { PersonItem } from './types.ts';
 /** Person is a user's card: the profile fields that the current user can see. */
 export interface Person extends PersonItem {
   user_id: string;
+  /** When this device received the card, in Unix ms. */
+  receivedAt?: number;
 }
 
 /** The number of cards per People.Get request. */
 const batchSize = 50;
+
+/** How long the chat list uses a stored card without fetching it again, in ms. */
+const maxCardAge = 24 * 3_600_000;
 
 /** Placeholder author for messages from deleted accounts. */
 const deletedUser: Person = { user_id: '', gone: true };
@@ -38,7 +43,12 @@ const emptyCard: PersonItem = {
  * messaged, so otherwise a previously known username is kept.
  */
 const complete = (card: PersonItem) =>
-  ({ ...emptyCard, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;
+  ({
+    ...emptyCard,
+    ...((card.may_write || card.gone) && { username: undefined }),
+    ...card,
+    receivedAt: Date.now(),
+  }) as Person;
 
 export type People = ReturnType<typeof createPeople>;
 
@@ -63,6 +73,12 @@ export function createPeople(timers: Timers, call: Call) {
       wanted.add(id);
     }
     return card.value;
+  }
+
+  /** recentPerson is like person, but does not refetch a card that was stored recently. */
+  function recentPerson(id: string): Person {
+    const card = people.get(id)?.value;
+    return card?.receivedAt && Date.now() - card.receivedAt < maxCardAge ? card : person(id);
   }
 
   function fetchWanted() {
@@ -130,6 +146,7 @@ export function createPeople(timers: Timers, call: Call) {
 
   return {
     person,
+    recentPerson,
     knownPeople,
     updatePeople,
     replacePeople,

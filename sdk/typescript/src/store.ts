@@ -3,8 +3,8 @@
 import { signal, type Signal } from '@preact/signals-core';
 import type { Context } from './context.ts';
 import { readTo, type Dialog } from './dialog.ts';
-import { empty, keepNewest, type Log } from './log.ts';
-import type { DialogInfo, DialogItem, Draft, Event } from './types.ts';
+import { empty, keepNewest, messagesOf, type Log } from './log.ts';
+import type { DialogInfo, DialogItem, Draft, Event, MessageReactions } from './types.ts';
 
 /** The number of messages persisted per conversation. */
 const maxStoredMessages = 50;
@@ -17,6 +17,12 @@ const maxCachedMessages = 240;
  * log.
  */
 export type DetachedLog = Signal<Log | undefined>;
+
+/** CachedReactions holds one message's reactions. `stale` says what must be fetched again. */
+export type CachedReactions = MessageReactions & { stale?: 'counts' | 'all' };
+
+/** StoredLog is a persisted log, with the reactions of its messages. */
+export type StoredLog = Log & { reactions?: CachedReactions[] };
 
 /** LocalDialog holds the parts of a dialog that only the encryption engine knows. */
 export interface LocalDialog {
@@ -48,6 +54,7 @@ export function createStore({ autosave, encrypted }: Context) {
   /** dialogs holds the user's dialogs by conversation ID. */
   const dialogs = signal<ReadonlyMap<number, Dialog>>(new Map());
   const logs = new Map<number, Signal<Log>>();
+  const reactions = new Map<number, Signal<{ bySeq: Map<number, CachedReactions> }>>();
   const localDialogs = new Map<number, LocalDialog>();
 
   /** The open conversations and their detached logs. */
@@ -71,12 +78,47 @@ export function createStore({ autosave, encrypted }: Context) {
       logs.set(conversation, fresh);
       if (conversation < 0) return fresh; // A secret chat leaves no trace in the cache.
       autosave(`log:${conversation}`, () => {
-        const newest = keepNewest(fresh.value, maxStoredMessages);
+        const newest = withReactions(conversation, keepNewest(fresh.value, maxStoredMessages));
         // Public chats are stored only after joining, and encrypted chats only by the engine.
         return dialogs.peek().has(conversation) && !encrypted.has(conversation) ? newest : empty;
       });
     }
     return current;
+  }
+
+  function reactionCache(conversation: number) {
+    if (!reactions.has(conversation)) reactions.set(conversation, signal({ bySeq: new Map() }));
+    return reactions.get(conversation)!;
+  }
+
+  /** reactionsIn returns a conversation's cached reactions by seq. It is reactive. */
+  const reactionsIn = (conversation: number): ReadonlyMap<number, CachedReactions> =>
+    reactionCache(conversation).value.bySeq;
+
+  /** changeReactions changes a conversation's reactions in place, which avoids a copy for each new message. */
+  function changeReactions(conversation: number, change: (bySeq: Map<number, CachedReactions>) => void) {
+    const cache = reactionCache(conversation);
+    const { bySeq } = cache.peek();
+    change(bySeq);
+    cache.value = { bySeq };
+  }
+
+  function withReactions(conversation: number, part: Log): StoredLog {
+    const cache = reactionsIn(conversation);
+    const known = messagesOf(part).filter(({ seq, body }) => cache.has(seq) && !body.revoked);
+    return known.length ? { ...part, reactions: known.map(({ seq }) => ({ ...cache.get(seq), seq })) } : part;
+  }
+
+  /** loadLog shows a persisted log. */
+  function loadLog(conversation: number, { reactions: stored = [], ...part }: StoredLog) {
+    reactionCache(conversation).value = { bySeq: new Map(stored.map((cached) => [cached.seq!, cached])) };
+    log(conversation).value = part;
+  }
+
+  /** clearLog removes a conversation's cached messages and reactions. */
+  function clearLog(conversation: number) {
+    log(conversation).value = empty;
+    changeReactions(conversation, (cache) => cache.clear());
   }
 
   /** changeLog applies a change to a conversation's main log and its detached log. */
@@ -106,7 +148,7 @@ export function createStore({ autosave, encrypted }: Context) {
     const rest = new Map(dialogs.value);
     rest.delete(conversation);
     dialogs.value = rest;
-    log(conversation).value = empty;
+    clearLog(conversation);
     for (const observe of logObservers) observe(conversation);
   }
 
@@ -154,6 +196,10 @@ export function createStore({ autosave, encrypted }: Context) {
     openChats,
     logObservers,
     log,
+    loadLog,
+    clearLog,
+    reactionsIn,
+    changeReactions,
     updateDialog,
     changeLog,
     replaceLog,

@@ -22,7 +22,7 @@ import {
 } from './log.ts';
 import type { OutboxQueue } from './outbox-queue.ts';
 import type { People, Person } from './people.ts';
-import { isQuiet, withoutContent, type DetachedLog, type Store } from './store.ts';
+import { isQuiet, withoutContent, type DetachedLog, type Store, type StoredLog } from './store.ts';
 import type { Event, SyncedDialog } from './types.ts';
 
 /** SyncEvent is the value passed to onEvent listeners: a server event or a Connected notification. */
@@ -89,9 +89,32 @@ const isAboutOtherMembers = ({ type, body }: Event, me: string) =>
   type === 'MembersJoined' ||
   ((type === 'MemberJoined' || type === 'MemberLeft' || type === 'MemberRemoved') && body.user_id !== me);
 
+/** isTrustedInEncryptedChat reports whether listeners may receive a server's event for an encrypted chat. */
+const isTrustedInEncryptedChat = (event: Event, me: string) =>
+  !/^Messages?(Sent|Edited|Revoked|Expired)$/.test(event.type) && !isAboutOtherMembers(event, me);
+
+/** forUnreadCount reduces an encrypted chat's event to what its dialog needs. */
+function forUnreadCount(event: Event): Event {
+  const isNew = event.type === 'MessageSent' && !isQuiet(event) && dialog.canBeUnread(event.body);
+  return isNew ? withoutContent(event) : ({ type: 'Hole', seq: event.seq, body: {} } as Event);
+}
+
+/** lacksContent matches the live events whose content must be fetched. */
+const lacksContent = (event: Event) => event.type === 'Stub' || (event.type === 'MessageEdited' && !event.body.message);
+
+/** applyToDialog applies a live event, and advances `appliedThrough` if nothing is missing. */
+function applyToDialog(d: dialog.Dialog, event: Event, me: string): dialog.Dialog {
+  const next = dialog.applyEvent(d, event, me);
+  const { appliedThrough = Infinity } = d;
+  const isNext = event.seq! > appliedThrough && !followsGap(event, appliedThrough);
+  return isNext && !lacksContent(event) ? { ...next, appliedThrough: event.seq } : next;
+}
+
 /** applyInRange is like applyEvent, but skips a message that is older than the cached range. */
 const applyInRange = (log: Log, event: Event) =>
   event.type === 'MessageSent' && log.rows.length && beginsAfter(log, event.seq) ? log : applyEvent(log, event);
+
+export type Sync = ReturnType<typeof createSync>;
 
 export function createSync(ctx: Context, connection: Connection, store: Store, people: People, outbox: OutboxQueue) {
   const { autosave, encrypted, hooks, strictOrder, timers } = ctx;
@@ -106,6 +129,18 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   /** The Dialogs.Sync cursor. The client has applied all changes up to it. */
   const token = signal('');
 
+  /** paging is true if the token continues a sync that has more pages. */
+  const paging = signal(false);
+
+  /** The seq of the last event that was passed to the listeners, by conversation. */
+  const reported = new Map<number, number>();
+
+  /** positionOf returns the seq that a conversation's next event must follow. It is 0 for an unknown conversation. */
+  function positionOf(conversation: number): number {
+    const d = dialogs.value.get(conversation);
+    return d ? Math.max(d.appliedThrough ?? headOf(conversation), reported.get(conversation) ?? 0) : 0;
+  }
+
   /** hasSynced reports whether the chat list has been loaded at least once. */
   const hasSynced = () => Boolean(token.value);
 
@@ -114,10 +149,13 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     batch(() => {
       dialogs.value = new Map(((cache.get('dialogs') as dialog.Dialog[]) ?? []).map((d) => [d.conversation_id!, d]));
       people.updatePeople((cache.get('people') as Person[]) ?? [], true);
-      for (const [key, value] of cache) if (key.startsWith('log:')) log(Number(key.slice(4))).value = value as Log;
+      for (const [key, value] of cache)
+        if (key.startsWith('log:')) store.loadLog(Number(key.slice(4)), value as StoredLog);
     });
     token.value = (cache.get('token') as string) ?? '';
+    paging.value = Boolean(cache.get('paging'));
     autosave('token', () => token.value);
+    autosave('paging', () => paging.value || undefined);
     autosave('dialogs', () =>
       [...dialogs.value.values()].filter((d) => d.conversation_id! > 0).map((d) => withLocal(d)),
     );
@@ -167,19 +205,30 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       catchingUp.value = true;
       void people.retryFailed();
       emit({ type: 'Connected' });
-    },
-    needsSync() {
-      scheduleSync();
+      syncAfter(0, synchronize);
       hooks.onMissedEvents?.();
     },
+    subscribed(conversation) {
+      const d = dialogs.value.get(conversation);
+      if (!d || d.info?.large) onChannelsChanged(); // The conversation is new, or has become small.
+    },
+    unsubscribed: onChannelsChanged,
   };
+
+  function onChannelsChanged() {
+    scheduleSync();
+    hooks.onMissedEvents?.();
+  }
 
   /** connect opens the connection, and syncs after each reconnect. */
   const connect = (accessToken: string) => connection.connect(accessToken, listener);
 
   const listeners = new Set<(event: SyncEvent) => void>();
 
-  /** onEvent subscribes to all events, signals and reconnects. It returns a function that unsubscribes. */
+  /**
+   * onEvent subscribes to all events, signals and reconnects. It returns a function that unsubscribes. A chat's events
+   * arrive once and in order, live or from a sync. AccessChanged replaces the events that a sync omits.
+   */
   function onEvent(listen: (event: SyncEvent) => void): () => void {
     listeners.add(listen);
     return () => listeners.delete(listen);
@@ -195,41 +244,47 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     }
   }
 
-  /** onChatEvent applies a conversation event to its log and dialog, and notifies listeners. */
+  /** report passes an event from a conversation's log to the listeners, unless they have received it. */
+  function report(conversation: number, event: Event) {
+    if (dialogs.value.has(conversation) && event.seq! <= (reported.get(conversation) ?? 0)) return;
+    if (event.seq) reported.set(conversation, event.seq);
+    if (!encrypted.has(conversation) || isTrustedInEncryptedChat(event, me.value)) emit(event, conversation);
+  }
+
+  /** onChatEvent applies a live event, and notifies listeners. After a gap, the sync notifies them instead. */
   function onChatEvent(conversation: number, event: Event) {
     if (event.type === 'MessageSent' && event.body.content?.encrypted) encrypted.add(conversation);
-    if (encrypted.has(conversation)) return onEncryptedEvent(conversation, event);
     if (running) eventsDuringSync.push([conversation, event]);
-    // An old seq is either a replay, or was reassigned by a restored server. The sync covers both.
-    if (strictOrder && catchingUp.value && event.seq! <= headOf(conversation)) return emit(event, conversation);
-    if (strictOrder && followsGap(event, headOf(conversation))) {
-      scheduleSync();
-      return emit(event, conversation);
-    }
+    const isEarly = dialogs.value.has(conversation) && followsGap(event, positionOf(conversation));
     batch(() => {
-      const current = log(conversation);
-      const overtaken =
-        event.type === 'MessageSent' && event.seq! <= headOf(conversation) && beginsAfter(current.value, event.seq!); // A sync has already moved the log past this message.
-      if (!overtaken) changeLog(conversation, (part) => trim(conversation, apply(part, event)));
-      updateDialog(conversation, (d) => dialog.applyEvent(d, event, me.value));
-      emit(event, conversation);
+      if (encrypted.has(conversation)) applyEncrypted(conversation, event);
+      else applyPlain(conversation, event);
+      if (isEarly) scheduleSync();
+      else report(conversation, event);
     });
+  }
+
+  /** applyPlain applies a live event to an unencrypted conversation's log and dialog. */
+  function applyPlain(conversation: number, event: Event) {
+    // An old seq is either a replay, or was reassigned by a restored server. The sync covers both.
+    if (strictOrder && catchingUp.value && event.seq! <= positionOf(conversation)) return;
+    if (strictOrder && followsGap(event, positionOf(conversation))) return scheduleSync();
+    const current = log(conversation);
+    const overtaken =
+      event.type === 'MessageSent' && event.seq! <= headOf(conversation) && beginsAfter(current.value, event.seq!); // A sync has already moved the log past this message.
+    if (!overtaken) changeLog(conversation, (part) => trim(conversation, apply(part, event)));
+    updateDialog(conversation, (d) => applyToDialog(d, event, me.value));
     if (event.type === 'MessageEdited' && !event.body.message) refetchEdited(conversation, event.body.seq!);
     if (syncTriggers.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large))
       scheduleSync(); // A Stub needs a sync to learn whether the user can see the post.
   }
 
-  /** onEncryptedEvent updates an encrypted conversation's dialog. Only the engine may change its log. */
-  function onEncryptedEvent(conversation: number, event: Event) {
+  /** applyEncrypted updates an encrypted conversation's dialog. Only the engine may change its log. */
+  function applyEncrypted(conversation: number, event: Event) {
     hooks.onEncryptedEvent?.(event, conversation);
-    const changesLog = /^Messages?(Sent|Edited|Revoked|Expired)$/.test(event.type);
-    const isNew = event.type === 'MessageSent' && !isQuiet(event) && dialog.canBeUnread(event.body);
-    const counted = isNew ? withoutContent(event) : ({ type: 'Hole', seq: event.seq, body: {} } as Event);
-    if (running) eventsDuringSync.push([conversation, counted]);
     updateDialog(conversation, (d) =>
-      withLocal(dialog.applyEvent(d, counted, me.value), localDialogs.get(conversation)),
+      withLocal(applyToDialog(d, forUnreadCount(event), me.value), localDialogs.get(conversation)),
     );
-    if (!changesLog && !isAboutOtherMembers(event, me.value)) emit(event, conversation);
     if (syncTriggers.has(event.type)) scheduleSync();
   }
 
@@ -286,15 +341,20 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     updateDialog(conversation, (d) => ({ ...d, state: { ...d.state, [mark]: Math.max(seq, d.state?.[mark] ?? 0) } }));
   }
 
-  let scheduled = false;
+  let cancelScheduled: (() => void) | undefined;
 
   /** scheduleSync requests a sync. Calls in quick succession are coalesced. */
   function scheduleSync() {
-    if (scheduled) return;
-    scheduled = true;
-    timers.after(token.value ? syncDelay : 0, () => {
-      scheduled = false;
-      throttled(synchronize);
+    if (!cancelScheduled) syncAfter(token.value ? syncDelay : 0, () => throttled(synchronize));
+  }
+
+  /** syncAfter replaces the scheduled sync. */
+  function syncAfter(delay: number, start: () => unknown) {
+    cancelScheduled?.();
+    cancelScheduled = timers.after(delay, () => {
+      cancelScheduled = undefined;
+      if (connected.value) start();
+      else catchingUp.value = false; // The next connection syncs.
     });
   }
 
@@ -320,6 +380,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       try {
         while (syncRequested) {
           syncRequested = false;
+          if (paging.value) await fetchPages(); // An interrupted sync omits the changes since its first page.
           await fetchPages();
           catchingUp.value = false;
         }
@@ -349,7 +410,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       batch(() => {
         if (page.reset) reset();
         replacePeople(page.people);
-        for (const d of page.dialogs ?? []) applySynced(d);
+        for (const d of page.dialogs ?? []) applySynced({ ...d, reset: d.reset || wasReset });
+        paging.value = Boolean(page.more);
         token.value = page.token ?? '';
       });
       if (!page.more) return;
@@ -387,7 +449,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
 
   function reset() {
     dialogs.value = new Map(secretChats());
-    for (const [id, log] of store.logs) if (!encrypted.has(id)) log.value = empty;
+    reported.clear();
+    for (const id of store.logs.keys()) if (!encrypted.has(id)) store.clearLog(id);
   }
 
   function applySynced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
@@ -400,30 +463,34 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       if (name && request.conversation_id === id)
         item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
     }
-    const { pendingRead = 0 } = dialogs.value.get(id) ?? {};
+    const { pendingRead = 0, appliedThrough = 0 } = dialogs.value.get(id) ?? {};
+    const position = positionOf(id);
     const newer: Event[] = [];
     for (const [conversation, event] of eventsDuringSync) {
       if (conversation !== id || event.seq! <= through) continue;
-      if (!strictOrder || !followsGap(event, newer.at(-1)?.seq ?? through)) newer.push(event);
+      if (!strictOrder || encrypted.has(id) || !followsGap(event, newer.at(-1)?.seq ?? through)) newer.push(event);
     }
     const skipsEvents = strictOrder && !events.length && through > headOf(id); // As a first sync does.
-    dialogs.value = new Map(dialogs.value).set(
-      id,
-      withLocal(
-        newer.reduce((d, event) => dialog.applyEvent(d, event, me.value), item!),
-        localDialogs.get(id),
-      ),
-    );
+    // The events that `more` omits may have arrived live.
+    const hasGap = reset || skipsEvents || (more && (!events[0] || followsGap(events[0], appliedThrough)));
+    let synced: dialog.Dialog = { ...item, appliedThrough: through };
+    for (const event of newer)
+      synced = applyToDialog(synced, encrypted.has(id) ? forUnreadCount(event) : event, me.value);
+    dialogs.value = new Map(dialogs.value).set(id, withLocal(synced, localDialogs.get(id)));
     if (encrypted.has(id)) {
       if (reset || more || events.length) hooks.onMissedEvents?.(); // In case its live events were missed.
     } else if (item!.info?.type !== 'TRIBE') {
       // Tribes are skipped because their posts are always fetched on demand.
-      if (reset || more || skipsEvents) replaceLog(id, { ...fromPage({ events }), before: true });
+      if (hasGap) replaceLog(id, { ...fromPage({ events }), before: true });
       else changeLog(id, (part) => trim(id, events.reduce(apply, part)));
       changeLog(id, (part) => without(newer.reduce(apply, part), hidden));
     }
     if (pendingRead)
       updateDialog(id, (d) => ({ ...dialog.readTo(d, pendingRead, log(id).value, me.value), pendingRead }));
+    if (hasGap && (reset || more)) invalidate(id);
+    // After a reset, `events` is a history page.
+    for (const event of reset ? [] : events) if (event.seq! > position) report(id, event);
+    for (const event of newer) if (!followsGap(event, positionOf(id))) report(id, event);
   }
 
   /**
@@ -499,7 +566,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     };
   }
 
-  /** invalidate makes the open views of a tribe or page refetch their data. */
+  /** invalidate makes the open views of a conversation refetch their data. */
   const invalidate = (conversation: number) => emit({ type: 'AccessChanged', body: {} } as Event, conversation);
 
   /**

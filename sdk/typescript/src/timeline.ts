@@ -1,9 +1,9 @@
 import { computed, effect, signal, untracked, type ReadonlySignal } from '@preact/signals-core';
 import type { Core } from './core.ts';
 import type { KithError } from './errors.ts';
-import { firstSeq, lastSeq, mergeLatest, prependPage, type Log } from './log.ts';
+import { firstSeq, lastSeq, mergeLatest, messagesOf, prependPage, type Log } from './log.ts';
 import { mergeMessages, type Message } from './message.ts';
-import { observable } from './observable.ts';
+import { observable, observableList } from './observable.ts';
 import type { SentMessages } from './outbox.ts';
 import { createReadMarkers } from './read-markers.ts';
 import { shared } from './shared.ts';
@@ -27,32 +27,51 @@ export interface Timeline {
   close(): void;
 }
 
+interface TimelineListener {
+  /** Called when a direct chat's timeline opens. */
+  onOpenDirect(chat: number): void;
+  /** Called when a read marker has advanced. */
+  onRead(): void;
+}
+
 /** createTimelines returns a function that opens a timeline. The timelines of one chat share their state. */
-export function createTimelines(core: Core, sent: SentMessages): (chat: number) => Timeline {
-  const { store, outbox } = core;
+export function createTimelines(
+  core: Core,
+  sent: SentMessages,
+  listener: TimelineListener,
+): (chat: number) => Timeline {
+  const { store, people, reactions } = core;
   const typingIn = trackTyping(core);
   const markRead = createReadMarkers(core);
   return shared((chat: number): Timeline => {
     const log = store.log(chat);
     const stop = keepLoaded(core, chat);
+    const stopReactions = reactions.keepLoaded(chat, () => messagesOf(log.value).map((message) => message.seq));
+    const state = computed(() => store.dialogs.value.get(chat)?.state);
+    const peer = computed(() => store.dialogs.value.get(chat)?.peer);
+    const stopPeer = peer.subscribe((id) => {
+      if (!id) return;
+      people.person(id); // Refreshes the chat's title.
+      listener.onOpenDirect(chat);
+    });
     let loading: Promise<void> | undefined;
     async function loadOlder() {
       while (log.peek().before) if (await fetchPage(core, chat, firstSeq(log.peek()))) return;
     }
     return {
-      messages: observable(
-        () => mergeMessages(chat, store.me.value, log.value, outbox.items.value, sent),
-        core.onError,
-      ),
+      messages: observableList(() => mergeMessages(core, chat, sent, state.value), core.onError),
       hasOlder: observable(() => log.value.before, core.onError),
       typing: observable(() => typingIn(chat), core.onError),
       loadOlder: () => (loading ??= untracked(loadOlder).finally(() => (loading = undefined))),
       markRead(seq) {
         const latest = Math.max(lastSeq(log.peek()) ?? 0, store.dialogs.peek().get(chat)?.state?.last?.seq ?? 0);
-        untracked(() => markRead(chat, seq ?? latest));
+        const advanced = untracked(() => markRead(chat, seq ?? latest));
+        if (advanced) listener.onRead();
       },
       close() {
         stop();
+        stopReactions();
+        stopPeer();
         log.value = store.trim(chat, log.peek());
       },
     };
@@ -91,13 +110,19 @@ function keepLoaded(core: Core, chat: number): () => void {
   const observe = (id: number, change?: unknown) => id === chat && !change && markStale();
   store.logObservers.add(observe);
 
+  /** backOff ends early if the connection opens or closes. */
+  function backOff() {
+    const wasConnected = connection.connected.value;
+    return timers.until(() => connection.connected.value !== wasConnected, retryDelay(failures++, core.backoff));
+  }
+
   async function refresh() {
     [stale.value, fetching.value] = [false, true];
     try {
       await fetchPage(core, chat);
       failures = 0;
     } catch (error) {
-      if ((error as KithError).retryable) await timers.sleep(retryDelay(failures++, core.backoff)).then(markStale);
+      if ((error as KithError).retryable) await backOff().then(markStale);
       else core.onError(error);
     }
     fetching.value = false;

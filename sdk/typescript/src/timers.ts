@@ -1,3 +1,5 @@
+import { effect } from '@preact/signals-core';
+
 /** Backoff bounds the delay between retries, in ms. */
 export interface Backoff {
   min: number;
@@ -37,8 +39,20 @@ export function createTimers() {
     });
   }
 
+  /** until waits until a condition on signals is true, or until the timeout has passed. */
+  function until(condition: () => unknown, timeout?: number): Promise<void> {
+    const stops: (() => void)[] = [];
+    return new Promise<void>((resolve) => {
+      if (timeout !== undefined) stops.push(after(timeout, resolve));
+      stops.push(effect(() => void (condition() && resolve())));
+    }).then(() => {
+      for (const stop of stops) stop();
+    });
+  }
+
   return {
     after,
+    until,
     every,
     /** sleep never resolves once the timers are closed, which ends retry loops. */
     sleep: (delay: number) => new Promise<void>((resolve) => after(delay, resolve)),

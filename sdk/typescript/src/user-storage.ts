@@ -8,6 +8,9 @@ export type Owner = Omit<Session, 'token'>;
 /** The key of the most recent owner. It lets a client open without a token. */
 const ownerKey = 'owner';
 
+/** ownerKeyOf returns the key of the most recent owner with a user ID. */
+const ownerKeyOf = (user: string) => `${ownerKey}/${encodeURIComponent(user)}`;
+
 /** Matches the keys of outbox items, their files, and the chats that must not be sent plaintext. */
 const outboxKeys = /^(outbox|file|chunk|encrypted):/;
 
@@ -23,6 +26,7 @@ export class UserStorage implements Storage {
   readonly #base: Storage;
   readonly #onError: (error: unknown) => void;
   #prefix = '';
+  #user = '';
   #sealed = false;
 
   constructor(base: Storage, onError: (error: unknown) => void) {
@@ -30,20 +34,23 @@ export class UserStorage implements Storage {
     this.#onError = onError;
   }
 
-  async lastOwner(): Promise<Owner | undefined> {
-    const owner = (await this.#read(ownerKey)).get(ownerKey) as Owner | undefined;
-    return typeof owner?.user === 'string' ? owner : undefined;
+  /** lastOwner returns the most recent owner. If `user` is set, it ignores other users. */
+  async lastOwner(user?: string): Promise<Owner | undefined> {
+    const rows = await this.#read(ownerKey);
+    const owner = ((user && rows.get(ownerKeyOf(user))) || rows.get(ownerKey)) as Owner | undefined;
+    return typeof owner?.user === 'string' && (!user || owner.user === user) ? owner : undefined;
   }
 
   /** select chooses the user whose data is read and written. */
   select(owner: Owner): Promise<void> {
     this.#prefix = `user/${encodeURIComponent(owner.tenant)}/${encodeURIComponent(owner.user)}/`;
+    this.#user = owner.user;
     return this.remember(owner);
   }
 
   /** remember sets the result of lastOwner. */
   remember({ tenant, user, device }: Owner): Promise<void> {
-    return this.#write([[ownerKey, { tenant, user, device }]]).catch(this.#onError);
+    return this.#write([ownerKey, ownerKeyOf(user)].map((key) => [key, { tenant, user, device }])).catch(this.#onError);
   }
 
   async read(prefix: string): Promise<Map<string, unknown>> {
@@ -65,7 +72,7 @@ export class UserStorage implements Storage {
   /** erase deletes the user's data. */
   async erase(keepOutbox: boolean): Promise<void> {
     const names = [...(await this.read('')).keys()].filter((key) => !(keepOutbox && outboxKeys.test(key)));
-    const keys = names.map((key) => this.#prefix + key).concat(keepOutbox ? [] : ownerKey);
+    const keys = names.map((key) => this.#prefix + key).concat(keepOutbox ? [] : [ownerKey, ownerKeyOf(this.#user)]);
     await this.#write(keys.map((key) => [key, undefined]));
     await this.#base.purge?.().catch((error) => Promise.reject(storageError(error)));
   }

@@ -197,6 +197,24 @@ test('a reader that the server hides is in the member list, and has a notice bef
   assert.deepEqual(stateOf(chats.group).newMembers, ['eve']);
 });
 
+test('reactions in an encrypted chat come from its members, and never from the server', async (t) => {
+  const timeline = ann.kith.timeline(chats.direct);
+  t.after(timeline.close);
+  const { seq } = await send(bob, chats.direct);
+  const reactions = () => timeline.messages.value.find((message) => message.seq === seq)?.reactions;
+  await bob.kith.react(chats.direct, seq, ['👍']);
+  await until(1, () => reactions()?.[0]?.count);
+  await ann.kith.react(chats.direct, seq, ['👍']);
+  await ann.kith.outbox.flush();
+  await until(2, () => reactions()[0].userIds.length);
+  const body = { seq, counts: [{ emoji: '👎', count: 9 }] };
+  ann.signal({ type: 'ReactionCountsChanged', channel: `c:${chats.direct}`, by: 'bob', body });
+  await ann.settle();
+  const { emoji, count, mine } = reactions()[0];
+  assert.deepEqual([emoji, count, mine], ['👍', 2, true]);
+  assert.doesNotMatch(ann.sent.join(), /👍|Reactions\./);
+});
+
 test('a removed member whom the server keeps returns with a notice', async () => {
   await addIntruder('eve');
   await send(ann, chats.group);

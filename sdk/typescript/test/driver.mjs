@@ -14,8 +14,8 @@ function formatError(error) {
   return { ...error, cause: undefined, name: undefined, retryable: error.retryable, message: error.message };
 }
 
-function formatMessage({ id, seq, sender, text, status, error }) {
-  return { id, seq, sender, text, status, error: error && formatError(error) };
+function formatMessage({ id, seq, sender, text, status, error, reactions, receipt }) {
+  return { id, seq, sender, text, status, reactions, receipt, error: error && formatError(error) };
 }
 
 let kith, disk, isFull, timelines, users, errors, events;
@@ -31,7 +31,18 @@ async function fetchToken(url) {
 }
 
 const commands = {
-  async open({ url, dir, token, token_url, sign_in, clock_offset_ms = 0, corrupt }) {
+  async open({
+    url,
+    dir,
+    token,
+    token_url,
+    sign_in,
+    clock_offset_ms = 0,
+    corrupt,
+    user_id,
+    stay_connected,
+    default_backoff,
+  }) {
     [isFull, timelines, users, errors, events] = [false, new Map(), new Map(), [], new Set()];
     const { write } = (disk = await fileStorage(dir));
     if (corrupt) await write((await keysContaining(corrupt)).map((key) => [key, '{corrupt']));
@@ -45,7 +56,9 @@ const commands = {
       auth,
       getToken: token_url && (() => fetchToken(token_url)),
       now: () => Date.now() + clock_offset_ms,
-      backoff: { min: 10, max: 200 },
+      userId: user_id,
+      stayConnected: stay_connected,
+      backoff: default_backoff ? undefined : { min: 10, max: 200 },
       maxOutbox: 200,
       onError: (error) => errors.push(formatError(error)),
     });
@@ -58,6 +71,8 @@ const commands = {
     kith = disk = undefined;
   },
   sign_out: () => kith.signOut(),
+  reconnect: () => kith.reconnect(),
+  set_foreground: ({ foreground = false }) => kith.setForeground(foreground),
   state: () => ({
     user_id: kith.userId,
     status: kith.status.value,
@@ -67,7 +82,9 @@ const commands = {
       title: c.title,
       unread: c.unread,
       last_text: c.lastMessage?.text,
+      encrypted: c.encrypted,
     })),
+    requests: kith.chats.value.filter((c) => c.isRequest).map((c) => c.id),
     timelines: mapValues(timelines, ({ hasOlder, typing, messages }) => ({
       has_older: hasOlder.value,
       typing: typing.value,
@@ -102,6 +119,9 @@ const commands = {
   },
   edit: async ({ chat, seq, text }) => ({ id: await kith.edit(chat, seq, text) }),
   delete: async ({ chat, seq }) => ({ id: await kith.delete(chat, seq) }),
+  react: async ({ chat, seq, emoji }) => ({ id: await kith.react(chat, seq, emoji ?? []) }),
+  accept: async ({ chat }) => ({ id: await kith.accept(chat) }),
+  decline: async ({ chat }) => ({ id: await kith.decline(chat) }),
   enqueue: async ({ chat, name }) => ({
     id: await kith.outbox.enqueue('Groups.Change', { conversation_id: chat, name }),
   }),

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { build } from 'vite';
@@ -43,9 +43,13 @@ let server, network, sdk;
 before(async () => {
   server = await Server.start('tenants.demo.accounts=kith');
   network = await NetworkProxy.open(server.port);
-  await run('node', source('pack.mjs'), 'kith-sdk.tgz');
+  const releaseDir = process.env.TEST_RELEASE_DIR;
+  if (!releaseDir) await run(source('pack'), '1.2.3', cwd);
+  const packages = resolve(releaseDir || cwd);
+  const tarball = (await readdir(packages)).find((name) => /^kith_.+_sdk_typescript\.tgz$/.test(name));
+  assert.ok(tarball, `${packages} has no TypeScript SDK`);
   await save('package.json', '{}');
-  await run('npm', 'install', '--prefer-offline', '--no-audit', '--ignore-scripts', './kith-sdk.tgz');
+  await run('npm', 'install', '--prefer-offline', '--no-audit', '--ignore-scripts', join(packages, tarball));
   await save('client.mts', readmeCode('client.mts').replace('http://127.0.0.1:8000', network.url));
   await save('usage.mts', usagePrelude + readmeCode('usage.mts'));
   await save('chat.mts', await readFile(source('example/chat.mts')));
@@ -210,6 +214,19 @@ test('browser tabs share IndexedDB, hand over the cache, and sign out together',
   await third.evaluate('kith.signOut()');
   await until(['signed_out', 0], () => second.evaluate('[kith.status.value, kith.chats.value.length]'));
   await until('[]', () => stored(second));
+});
+
+test('the package can be published, and is built with the versions that the web client tests', async () => {
+  const readJson = async (path) => JSON.parse(await readFile(path, 'utf8'));
+  const manifest = await readJson(join(cwd, 'node_modules/@kith/sdk/package.json'));
+  assert.equal(manifest.private, undefined);
+  if (!process.env.TEST_RELEASE_DIR) assert.equal(manifest.version, '1.2.3');
+  const own = await readJson(source('package-lock.json'));
+  const web = await readJson(source('../../web/package-lock.json'));
+  for (const name of Object.keys({ ...manifest.dependencies, ...manifest.devDependencies })) {
+    const path = `node_modules/${name}`;
+    assert.equal(own.packages[path].version, web.packages[path].version, name);
+  }
 });
 
 test('API.md names every export and client member', limits, async (t) => {

@@ -19,24 +19,13 @@ export function useAutoDelete(conversation_id: number) {
   const min = shortestAutoDelete(conversation_id);
   useEffect(() => {
     const key = keyOf(conversation_id);
-    if (seconds.value === undefined) {
-      return void load<number[]>(key).then((kept) => {
-        seconds.value ??= kept.get(key)?.[0];
-        min.value ??= kept.get(key)?.[1];
-      });
-    }
+    if (seconds.value === undefined) return void loadTimer(conversation_id);
     if (seconds.value) min.value = Math.min(seconds.value, min.value ?? Infinity);
     void save(key, min.value && [seconds.value, min.value]);
   }, [conversation_id, seconds.value, min.value]);
   useEffect(() => {
     if (!connected.value) return;
-    const ask = () =>
-      void call('Timers.AutoDelete', { conversation_id }).then(
-        (r) => {
-          seconds.value = r.seconds ?? 0;
-        },
-        () => {},
-      ); // Retried on reconnect.
+    const ask = () => fetchTimer(conversation_id);
     ask();
     return onEvent((event) => {
       if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) throttled(ask); // Refetch, in case a stale reply is in flight.
@@ -48,9 +37,32 @@ export function useAutoDelete(conversation_id: number) {
   return seconds;
 }
 
+async function loadTimer(conversation: number) {
+  const key = keyOf(conversation);
+  const [seconds, shortest] = (await load<number[]>(key)).get(key) ?? [];
+  autoDelete(conversation).value ??= seconds;
+  shortestAutoDelete(conversation).value ??= shortest;
+}
+
+function fetchTimer(conversation_id: number) {
+  call('Timers.AutoDelete', { conversation_id }).then(
+    ({ seconds = 0 }) => {
+      autoDelete(conversation_id).value = seconds;
+    },
+    () => {},
+  ); // An open chat retries on reconnect.
+}
+
 onEvent((event) => {
   if (event.type === 'DialogLeft') void save(keyOf(event.body.conversation_id!), undefined);
-  if (event.type !== 'AutoDeleteChanged') return;
-  autoDelete(event.conversation!).value = event.body.seconds ?? 0;
-  if (event.by === me.value) shortestAutoDelete(event.conversation!).value = undefined;
+  if (event.type !== 'AutoDeleteChanged' && event.type !== 'AccessChanged') return;
+  const conversation = event.conversation!;
+  const seconds = autoDelete(conversation);
+  if (event.type === 'AccessChanged') {
+    if (seconds.value !== undefined) throttled(() => fetchTimer(conversation), seconds); // A change may have been missed.
+    return;
+  }
+  if (event.by === me.value) shortestAutoDelete(conversation).value = undefined;
+  else if (seconds.value === undefined) void loadTimer(conversation); // The user may still expect the stored timer.
+  seconds.value = event.body.seconds ?? 0;
 });

@@ -1,9 +1,10 @@
 // Hooks that fetch content and refetch it when an event makes it stale. The content is never stored
 // on the device, because the server checks access on every read.
 
+import { find, fromPage, type Message } from '@kith/sdk/log';
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { connected, type KithError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import { subscribePresence } from './presence.ts';
 import type { OutboxItem } from './outbox.ts';
@@ -17,6 +18,24 @@ export function useEvents(listener: (event: SyncEvent) => void) {
   const latest = useRef(listener);
   latest.current = listener;
   useEffect(() => onEvent((event) => latest.current(event)), []);
+}
+
+/**
+ * useInvalidations counts a conversation's AccessChanged events, which also stand for events that a sync omitted. Use
+ * it in the key of a list that only events keep up to date.
+ */
+export function useInvalidations(conversation: number): number {
+  const count = useSignal(0);
+  useEvents((event) => {
+    if (event.type === 'AccessChanged' && event.conversation === conversation) throttled(() => count.value++, count);
+  });
+  return count.value;
+}
+
+/** fetchMessage returns a message's current version, or undefined if it was deleted. */
+export async function fetchMessage(conversation_id: number, seq: number): Promise<Message | undefined> {
+  const message = find(fromPage(await call('Messages.History', { conversation_id, before: seq + 1, limit: 1 })), seq);
+  return message?.body.revoked ? undefined : message;
 }
 
 /**

@@ -6,7 +6,7 @@ import { throttled } from '../api/throttle.ts';
 import { fromPage, type Log } from '@kith/sdk/log';
 import { enqueue } from './outbox.ts';
 import { dialog, log } from './state.ts';
-import { scheduleSync, startSync, trackConversation } from './sync.ts';
+import { onEvent, scheduleSync, startSync, trackConversation } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
 vi.mock('@kith/sdk/connection', () => ({
@@ -114,6 +114,26 @@ test('what a recovery brings after a sync has overtaken it leaves no gap', async
   await vi.advanceTimersByTimeAsync(1000);
   for (const channel of ['c:4', 'c:5']) for (const seq of [3, 4, 22]) event(channel, said(seq).events[0] as never);
   expect([seqs(4), seqs(5)]).toEqual([[20, 21, 22], [22]]);
+});
+
+test('a live event that overtakes the sync shows at once, and listeners still get the missed events first', async () => {
+  const syncs = async (head: number, events: object[]) => {
+    synced.push({
+      token: 'new',
+      dialogs: [{ dialog: { conversation_id: 6, state: { head } }, through: head, events }],
+    });
+    scheduleSync();
+    await vi.advanceTimersByTimeAsync(1000);
+  };
+  await syncs(1, said(1).events);
+  const heard: number[] = [];
+  const stop = onEvent((event) => event.type === 'MessageSent' && heard.push(event.seq));
+  (replies.listener as Listener).event('c:6', said(4).events[0] as never);
+  expect(seqs(6)).toEqual([1, 4]);
+  await syncs(4, said(2, 3, 4).events);
+  stop();
+  expect(seqs(6)).toEqual([1, 2, 3, 4]);
+  expect(heard).toEqual([2, 3, 4]);
 });
 
 test('an old part on the screen follows a sync, and is given up if the sync cannot say what has happened', async () => {

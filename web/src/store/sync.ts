@@ -18,9 +18,11 @@ export const { catchingUp, hasSynced, invalidate, onEvent, scheduleSync, trackCo
   core.sync;
 export const { dropConversation } = core.store;
 export const { fetchProfiles } = core.people;
+export const { reactions } = core;
 
 core.outbox.policy.onSuccess = (item, reply) => {
   showSent(item, reply);
+  reactions.confirm(item);
   announceRemoval(item.id, !item.parts); // Also stop tabs that are waiting for the upload lock.
 };
 onEvent(({ type }) => type === 'Connected' && restore());

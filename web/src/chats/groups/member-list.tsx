@@ -25,6 +25,7 @@ import { debounceMs } from '../../i18n/search.ts';
 import { inviteSheet } from './invite.tsx';
 import { applyEvent, changedMembers, mergeMembers, sortByRank } from './members.ts';
 import { usePages } from '../../store/pagination.ts';
+import { useInvalidations } from '../../store/queries.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 
@@ -52,6 +53,7 @@ export function Members({ dialog: d, group }: Props) {
     }, debounceMs);
     return () => clearTimeout(timer);
   }, [typed.value]);
+  const invalidations = useInvalidations(d.conversation_id!);
   const searchable = typed.value || ((d.info?.members ?? 0) >= many && (d.info?.type !== 'CHANNEL' || isAdmin(d)));
   // Reserve height while searching, so that short results do not shrink the page and move the search
   // field.
@@ -72,7 +74,7 @@ export function Members({ dialog: d, group }: Props) {
           />
         </label>
       )}
-      <MemberList key={words.value} dialog={d} group={group} words={words.value} />
+      <MemberList key={`${invalidations} ${words.value}`} dialog={d} group={group} words={words.value} />
     </div>
   );
 }

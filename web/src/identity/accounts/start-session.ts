@@ -1,6 +1,7 @@
 // Starts everything that a signed-in user needs. A page load and the sign-in form both call startSession, so
 // that the app behaves the same after either.
 
+import { reconnectOnChanges } from '../../api/reconnect.ts';
 import { inPortal, type Session } from '../../api/session.ts';
 import { startEncryption } from '../../components/loaders/start-encryption.ts';
 import { startPresence } from '../../store/presence.ts';
@@ -9,6 +10,7 @@ import { startSync } from '../../store/sync.ts';
 
 /** startSession resolves once the cached state has loaded. Call it at most once per page. */
 export async function startSession(session: Session) {
+  reconnectOnChanges();
   if (inPortal) return startSync(session);
   startPresence();
   await startSync(session);

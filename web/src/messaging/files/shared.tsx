@@ -1,10 +1,11 @@
 // Lists the files shared in a conversation, newest first.
 
-import { useSignal } from '@preact/signals';
+import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected } from '../../api/socket.ts';
 import { authorOf, titleOf } from '../../store/titles.ts';
 import { usePages } from '../../store/pagination.ts';
+import { useInvalidations } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { toChat } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
@@ -25,8 +26,12 @@ const kindOf = ({ body: { content } }: Message): Kind | undefined =>
   !refOf(content)?.startsWith('kith-') ? undefined : content?.voice ? 'voice' : content?.file ? 'documents' : 'media';
 
 export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
-  const conversation_id = d.conversation_id!;
   const kind = useSignal<Kind>('media');
+  return <FileList key={useInvalidations(d.conversation_id!)} dialog={d} kind={kind} />;
+}
+
+function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Signal<Kind> }) {
+  const conversation_id = d.conversation_id!;
   const back = useRef<HTMLAnchorElement>(null);
   const { items, end, whole } = usePages<Message>(
     async (cursor) => {

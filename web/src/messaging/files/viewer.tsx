@@ -13,6 +13,7 @@ import { closeSheet, showModal, openSheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
 import type { Message } from '@kith/sdk/log';
 import { dialog, nameOf, person } from '../../store/state.ts';
+import { fetchMessage, useInvalidations } from '../../store/queries.ts';
 import { onEvent } from '../../store/sync.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
 import { maskSpoilers } from '../../components/text/spans.ts';
@@ -140,6 +141,19 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: S
       }),
     [],
   );
+  const invalidations = useInvalidations(conversation);
+  useEffect(() => {
+    if (!invalidations || among || !connected.value) return;
+    // Deletions may have been missed, so check each slide that is shown from now on.
+    let current = true;
+    fetchMessage(conversation, shown.value.message.seq).then(
+      (message) => current && !message && closeSheet(),
+      () => {},
+    ); // Retried on reconnect.
+    return () => {
+      current = false;
+    };
+  }, [invalidations, shown.value.message.seq, connected.value]);
   return { shown, before: slides.value[at - 1], after: slides.value[at + 1] };
 }
 

@@ -158,16 +158,13 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
           aria-label={t.reactWith(emoji)}
           onClick={() => {
             closeMenu();
-            void react(conversation, seq, emoji);
+            react(conversation, seq, emoji);
           }}
         >
           {emoji}
         </button>
       ))}
-      <button
-        aria-label={t.moreEmoji}
-        onClick={(e) => void pickEmoji(e, (emoji) => void react(conversation, seq, emoji))}
-      >
+      <button aria-label={t.moreEmoji} onClick={(e) => void pickEmoji(e, (emoji) => react(conversation, seq, emoji))}>
         <Icon name="down" />
       </button>
     </div>,

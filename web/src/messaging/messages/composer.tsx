@@ -11,6 +11,8 @@ import { perConversation } from '../../store/per-conversation.ts';
 import { applyEvent, find, isMessage, lastSeq, type Message } from '@kith/sdk/log';
 import { enqueue } from '../../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../../store/state.ts';
+import { throttled } from '../../api/throttle.ts';
+import { fetchMessage } from '../../store/queries.ts';
 import { onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
 import { useFileDrop } from '../../components/file-picker.ts';
@@ -57,7 +59,15 @@ onEvent((event) => {
   const existing = distant(event.conversation ?? 0);
   if (existing.value && event.type !== 'Connected')
     existing.value = find(applyEvent({ rows: [existing.value], before: true, after: true }, event), existing.value.seq);
+  if (existing.value && event.type === 'AccessChanged') throttled(() => refetchDistant(event.conversation!), existing);
 });
+
+async function refetchDistant(conversation: number) {
+  const existing = distant(conversation);
+  const before = existing.value;
+  const after = before && (await fetchMessage(conversation, before.seq).catch(() => before));
+  if (existing.value === before) existing.value = after;
+}
 
 function begunIn(conversation: number): ComposerState {
   const { text = '', entities, reply_seq = 0 } = draftIn(conversation);

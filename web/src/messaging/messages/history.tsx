@@ -3,14 +3,13 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
-import { throttled } from '../../api/throttle.ts';
 import type { Content } from '@kith/sdk/types';
 import { isBot, type Dialog } from '../../store/dialog.ts';
 import { messagesOf, type Log } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { me } from '../../store/state.ts';
-import { catchingUp, trackConversation } from '../../store/sync.ts';
+import { catchingUp, reactions, trackConversation } from '../../store/sync.ts';
 import { Answers } from '../../components/loaders/assistant.tsx';
 import { refOf } from '../../store/message-content.ts';
 import { useActivity } from './activity.ts';
@@ -20,7 +19,6 @@ import { Lazy } from '../../ui/lazy.tsx';
 import { modalCount } from '../../ui/sheet.tsx';
 import { route } from '../../route.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
-import { fetchReactions } from './reactions.tsx';
 import { MessageGroups } from './message-groups.tsx';
 import { HistoryView } from './view.ts';
 
@@ -45,19 +43,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const written = pendingMessages(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
-  const online = connected.value;
-  void [catchingUp.value, modalCount.value]; // Subscribe, so that changes rerun view.settle().
-  useEffect(() => {
-    if (online)
-      throttled(
-        () =>
-          fetchReactions(
-            conversation,
-            rows.map((m) => m.seq),
-          ),
-        view,
-      );
-  });
+  void [connected.value, catchingUp.value, modalCount.value]; // Subscribe, so that changes rerun view.settle().
+  const seqs = rows.map((m) => m.seq);
+  useEffect(() => reactions.keepLoaded(conversation, () => seqs), [conversation, seqs.join()]);
   const [past, unread] = [view.past.value, d.state?.unread ?? 0];
   return (
     <div class="history">

@@ -15,9 +15,8 @@ import {
   type Log,
   type Page,
 } from '@kith/sdk/log';
-import { onEvent, pageSize } from '../../store/sync.ts';
+import { onEvent, pageSize, reactions } from '../../store/sync.ts';
 import { fetchPolls } from './polls.ts';
-import { fetchReactions } from './reactions.tsx';
 
 type PageCursor = { before: number } | { after: number } | { around: number } | { at: number };
 
@@ -45,7 +44,7 @@ async function read(conversation: number, where: PageCursor): Promise<Page> {
     const answer = await call('Messages.History', { conversation_id: conversation, limit: pageSize, ...where });
     const messages = messagesOf(fromPage(answer));
     await Promise.all([
-      fetchReactions(
+      reactions.load(
         conversation,
         messages.map((m) => m.seq),
       ),

@@ -1,7 +1,8 @@
 // The push code in the initial bundle. It reports foreground state to the server, and loads the rest.
 
-import { effect, signal } from '@preact/signals';
-import { call, connected } from '../../api/socket.ts';
+import { reportForeground } from '@kith/sdk/core';
+import { signal } from '@preact/signals';
+import { core } from '../../api/core.ts';
 import { session } from '../../api/session.ts';
 import { navigate } from '../../route.ts';
 import { notificationsEnabled, offerAnswered } from './preferences.ts';
@@ -40,9 +41,6 @@ export async function stopPush() {
   if (pushEnabled.value) await import('./device.ts').then((m) => m.unsubscribe()).catch(() => {}); // The server also deletes the token on sign-out.
 }
 
-/** Heartbeat interval in ms. The foreground state expires on the server after 1 minute. */
-const remind = 45_000;
-
 export function startPush() {
   const looking = signal(false);
   const look = () => {
@@ -50,16 +48,9 @@ export function startPush() {
   };
   for (const type of ['focus', 'blur', 'visibilitychange']) addEventListener(type, look);
   look();
-  const tell = (foreground: boolean) => void call('Push.SetForeground', { foreground }).catch(() => {}); // A failure causes at most a redundant notification.
-  effect(() => {
-    if (!looking.value || !connected.value) return;
+  reportForeground(core, () => {
     void pushEnabled.value; // Resend when push is enabled; the server ignores users without a token.
-    tell(true);
-    const timer = setInterval(() => tell(true), remind);
-    return () => {
-      clearInterval(timer);
-      if (connected.peek()) tell(false);
-    };
+    return looking.value;
   });
   navigator.serviceWorker?.addEventListener('message', (event) => {
     if (event.data.to) navigate(event.data.to);
