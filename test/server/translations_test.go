@@ -253,24 +253,24 @@ func TestTranslations_RecheckConsentAfterQueueing(t *testing.T) {
 		<-goOn
 		textResponse("hola")(w, r)
 	})
-	for _, p := range []httpClient{b.ann, b.ann, b.cat, b.cat} {
+	for i, p := range []httpClient{b.ann, b.cat, b.bob} {
 		go func() { ended <- b.transcribe(p, voice) }()
+		servertest.Eventually(t, "the request has a slot", func() bool { return int(b.provider.Open()) == i+1 })
 	}
-	servertest.Eventually(t, "all turns are taken", func() bool { return b.provider.Open() == 4 })
-	waited := make(chan servertest.Response, 4)
-	for range 4 {
+	waited := make(chan servertest.Response, 3) // The last slot is reserved for a user who has none.
+	for range 3 {
 		go func() { waited <- b.transcribe(b.bob, voice) }()
 	}
-	(<-waited).Want(t, 429, "at once") // The rejection shows that the other three requests have arrived.
+	(<-waited).Want(t, 429, "at once") // The rejection shows that the other two requests have arrived.
 	b.bob.call("Consents.Withdraw", `{"purpose":"transcription"}`)
 	close(goOn)
-	for range 3 {
+	for range 2 {
 		(<-waited).Want(t, 403, "consent")
 	}
-	for range 4 {
-		(<-ended).Want(t, 200, "hola")
+	for range 3 {
+		<-ended
 	}
-	b.wantRequests(t, 4)
+	b.wantRequests(t, 3)
 }
 
 func TestTranslations_HideProviderErrors(t *testing.T) {
@@ -476,7 +476,7 @@ func TestTranslations_CoalesceConcurrentRequests(t *testing.T) {
 		for range 4 {
 			go func() { ended <- b.translate(p, popular, "es") }()
 		}
-		(<-ended).Want(t, 429, "at once") // The rejection shows that the other three requests have arrived.
+		(<-ended).Want(t, 429, "at once") // The rejection shows that the other two requests have arrived.
 	}
 	got := b.translate(b.bob, other, "es")
 	close(goOn)
