@@ -50,6 +50,9 @@ type Options struct {
 	UserID string
 	// StayConnected keeps the connection open in the background, for example for calls. See [Client.SetForeground].
 	StayConnected bool
+	// RecoverEvents makes the server replay missed events in order after a reconnect, for a bot that reads [Client.Events].
+	// Each reconnect then transfers a position for every chat.
+	RecoverEvents bool
 
 	// Storage holds the cache and the outbox. The default is in memory, and is lost on exit. A token for another
 	// user erases the cache, and sets the outbox aside until its user returns. The caller closes it after closing the client.

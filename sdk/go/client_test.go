@@ -2,6 +2,7 @@ package kith
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -31,15 +32,27 @@ func TestReconnect_ResumesTLSSession(t *testing.T) {
 }
 
 func TestEvents_ReplaysMissedEventsOnce(t *testing.T) {
+	t.Run("from a sync", func(t *testing.T) { testMissedEvents(t, false, 1) })
+	t.Run("with RecoverEvents", func(t *testing.T) { testMissedEvents(t, true, syncEvents+1) })
+}
+
+func testMissedEvents(t *testing.T, recoverEvents bool, missed int) {
 	url, token := startServer(t)
 	ctx := testContext(t)
-	ann := openOnline(t, url, token("ann"))
 	bob := openOnline(t, url, token("bob"))
+	ann, err := Open(ctx, Options{URL: url, Token: token("ann"), RecoverEvents: recoverEvents})
+	must(t, err)
+	t.Cleanup(func() { must(t, ann.Close()) })
+	await(t, ann.Status(), func(s Status) bool { return s == Online })
+	_, err = ann.OpenDirect(ctx, "bob")
+	must(t, err)
 	chat, err := bob.OpenDirect(ctx, "ann")
 	must(t, err)
 	await(t, ann.Chats(), func(chats []Chat) bool { return len(chats) == 1 })
 	events := ann.Events(ctx)
+	var want []string
 	send := func(text string) {
+		want = append(want, text)
 		_, err := Call(ctx, bob, api.MessagesSend, &api.SendRequest{ConversationId: chat, Content: Text(text)})
 		must(t, err)
 	}
@@ -47,7 +60,9 @@ func TestEvents_ReplaysMissedEventsOnce(t *testing.T) {
 	send("before")
 	ann.SetForeground(false)
 	await(t, ann.Status(), func(s Status) bool { return s == Connecting })
-	send("missed")
+	for i := range missed {
+		send(fmt.Sprint("missed ", i))
+	}
 	ann.SetForeground(true)
 	await(t, ann.Status(), func(s Status) bool { return s == Online })
 	send("after")
@@ -62,7 +77,7 @@ func TestEvents_ReplaysMissedEventsOnce(t *testing.T) {
 			break
 		}
 	}
-	if want := []string{"before", "missed", "after"}; !slices.Equal(got, want) {
+	if !slices.Equal(got, want) {
 		t.Errorf("messages = %q, want %q", got, want)
 	}
 }

@@ -135,16 +135,25 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 	<-conn.Done()
 	workers.Wait()
 	*known = conn.Positions()
-	maps.DeleteFunc(*known, func(channel string, _ transport.Position) bool { return !strings.HasPrefix(channel, ownChannel) })
+	maps.DeleteFunc(*known, func(channel string, _ transport.Position) bool {
+		isRecovered := c.opts.RecoverEvents && strings.HasPrefix(channel, chatChannel) && !s.explicit[channel]
+		return !isRecovered && !strings.HasPrefix(channel, ownChannel)
+	})
+	if len(*known) > maxRecoveredChannels {
+		*known = nil
+	}
 	return synced, conn.Err()
 }
+
+// maxRecoveredChannels keeps the connect command below the size limit. With more channels, the client only syncs.
+const maxRecoveredChannels = 500
 
 func (c *Client) dial(ctx context.Context, token string, known map[string]transport.Position) (*transport.Conn, error) {
 	stall := time.AfterFunc(c.currentStallLimit(), c.onStall) // It cancels ctx.
 	defer stall.Stop()
 	return transport.Dial(ctx, transport.Config{
 		URL:   "ws" + c.opts.URL[len("http"):] + "/connection/websocket",
-		Token: token, App: c.opts.App, TLS: c.opts.TLS, Known: known, LazyChannels: true, Compression: true,
+		Token: token, App: c.opts.App, TLS: c.opts.TLS, Known: known, LazyChannels: !c.opts.RecoverEvents, Compression: true,
 		Ping:         c.onPing,
 		Publication:  func(channel string, _ uint64, data []byte) { c.receive(channel, data) },
 		Signal:       func(data []byte) { c.receive("", data) },

@@ -40,8 +40,8 @@ type Event struct {
 // Events yields the live events and signals that arrive after the call, until ctx is done or the client stops.
 // The result can be iterated once. If the loop falls 4,096 events behind, it ends with a [CodeOverloaded] error.
 //
-// After a reconnect, each chat's latest 50 missed events are replayed, possibly after newer ones. Events from before
-// [Open] are not. Use a [Timeline] to see every message in order.
+// After a reconnect, each chat's latest 50 missed events are replayed, possibly after newer ones. To get them all
+// in order, set Options.RecoverEvents. Events from before [Open] are never replayed. Use a [Timeline] to see every message.
 func (c *Client) Events(ctx context.Context) iter.Seq2[Event, error] {
 	queue := make(chan Event, maxBufferedEvents)
 	c.mu.Lock()

@@ -127,7 +127,8 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 	}
 	for _, raw := range change.Events {
 		e := decodeEvent(id, raw)
-		if c.hasSynced && c.status == Syncing && e.Seq > ch.through { // It was missed between two connections.
+		missedWhileOffline := c.hasSynced && c.status == Syncing && e.Seq > ch.through
+		if missedWhileOffline && !c.opts.RecoverEvents {
 			c.announce(e)
 		}
 		ch.apply(e)
