@@ -227,13 +227,14 @@ test('a backend gets tokens for a stored tenant, but not for a configured one wi
   const acme = caller(await createKey('sign_in'));
   for (const method of ['Users.Token', 'Users.SetPassword'])
     assert.equal((await acme(method, { user_id: 'ann' })).reason, 'sign_in_not_enabled');
-  const { access_token } = JSON.parse((await runs(code.issue)).trim().split('\n').at(-1));
-  assert.ok((await caller(access_token)('Groups.Create', { request_id: '1', name: 'Notes' })).conversation_id);
+  const [, token] = (await runs(code.issue)).match(/"access_token":"(.*?)"/);
+  assert.ok((await caller(token)('Groups.Create', { request_id: '1', name: 'Notes' })).conversation_id);
 });
 
 test('a backend gets tokens for a configured tenant with built-in accounts', async (reader) => {
   const { createKey, caller } = await backend(reader, (config) => config.replace(/keys\.hs256.*/, 'accounts = "kith"'));
-  const acme = caller(await createKey('sign_in'));
+  const acme = caller(await createKey('users,sign_in'));
+  await acme('Users.Create', { user_id: 'ann' });
   assert.ok((await acme('Users.Token', { user_id: 'ann', device_id: 'phone' })).access_token);
 });
 
