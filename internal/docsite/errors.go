@@ -5,9 +5,28 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	"kith/actors/entity"
 	"kith/actors/policy"
 )
+
+const (
+	// maxUnfoldedErrors is the longest list of errors that a method's page does not split.
+	maxUnfoldedErrors = 10
+	// otherErrors is the heading of a method's uncommon errors. It ends the page, and is folded in HTML.
+	otherErrors = "Other errors"
+)
+
+// commonReasons lists errors that users meet in everyday use of a correct app. An error that a method's comment names is
+// also common for that method.
+var commonReasons = []string{
+	"conversation_not_found", "message_not_found", "user_not_found",
+	"account_limited", "member_restricted", "right_requires_admin", "staff_role_required",
+	"cannot_message_user", "message_request_limit_reached", "slow_mode_wait", "text_empty", "room_sender_rate_limited",
+	"chat_name_required", "chat_name_too_long", "meetup_in_past", "meetup_ends_before_start", "meetup_over", "waitlist_full",
+	"challenge_expired", "code_incorrect", "password_incorrect", "invalid_email_or_phone", "sign_in_rate_limited",
+}
 
 // errorsPage lists all declared errors, grouped by code.
 func (s *site) errorsPage() string {
@@ -32,18 +51,37 @@ func (s *site) errorsByCode() map[string][]*entity.Error {
 	return all
 }
 
-// methodErrors writes the errors of a method, with this server's limits in their messages.
+// methodErrors writes the errors of a method, the common ones first.
 func (s *site) methodErrors(b *markdown, m *method) {
 	b.line("\n## Errors\n\nShared checks, such as authentication, rate limits and membership, can return [other reasons](errors.md). " +
 		"Handle an unknown reason by its [code](requests.md#errors).")
-	previous := ""
-	for _, text := range s.errorTexts(m) { // sorted by code
-		name, reason, message := splitError(text)
-		if name != previous {
-			code, _ := entity.CodeOfName(name)
-			b.line("\n### `%s` %d\n", name, code.HTTP())
-			previous = name
+	all := s.errorTexts(m)
+	var common, other []string
+	for _, text := range all {
+		_, reason, _ := splitError(text)
+		if slices.Contains(commonReasons, reason) || strings.Contains(s.comment(m.rpc), "`"+reason+"`") {
+			common = append(common, text)
+		} else {
+			other = append(other, text)
 		}
+	}
+	if len(all) <= maxUnfoldedErrors || len(common) == 0 || len(other) == 0 {
+		s.errorTable(b, m, slices.Concat(common, other))
+		return
+	}
+	s.errorTable(b, m, common)
+	b.line("\n### %s", otherErrors)
+	s.errorTable(b, m, other)
+}
+
+// errorTable writes some of a method's errors, with this server's limits in their messages.
+func (s *site) errorTable(b *markdown, m *method, texts []string) {
+	if len(texts) > 0 {
+		b.line("\n| Reason | Code | Message |\n| --- | --- | --- |")
+	}
+	for _, text := range texts {
+		name, reason, message := splitError(text)
+		code, _ := entity.CodeOfName(name)
 		for _, key := range m.Limits {
 			value := s.value(policy.KeyOf(key))
 			if value == nil || value == 0 { // Zero often means unlimited.
@@ -51,7 +89,7 @@ func (s *site) methodErrors(b *markdown, m *method) {
 			}
 			message = strings.ReplaceAll(message, "{"+key+"}", fmt.Sprint(value))
 		}
-		b.line("- `%s`: %s", reason, prose(message))
+		b.line("| `%s` | `%s` %d | %s |", reason, name, code.HTTP(), cell(message))
 	}
 }
 
@@ -101,12 +139,15 @@ func (s *site) problemSchema() object {
 		list.line("- `%s` (%s): %s", e.Reason, e.Code, prose(e.Msg))
 	}
 	text := object{"type": "string"}
-	number := object{"type": "integer", "format": "int32"}
 	return described(record(object{
-		"type": text, "title": text, "status": number, "limit": number, "instance": text,
-		"code":   object{"type": "string", "enum": names(s.errorsByCode()), "description": "The general class of the error."},
-		"reason": object{"type": "string", "x-extensible-enum": reasons, "description": list.String()},
-		"params": object{"type": "object", "additionalProperties": text, "description": "The values in the message, by name."},
-		"detail": object{"type": "string", "description": "An English message, which may change between versions."},
+		"type":     describedScalar(protoreflect.StringKind, "`kith:` followed by the code."),
+		"title":    describedScalar(protoreflect.StringKind, "The name of the HTTP status."),
+		"status":   describedScalar(protoreflect.Int32Kind, "The HTTP status."),
+		"limit":    describedScalar(protoreflect.Int32Kind, "The limit that was exceeded."),
+		"instance": describedScalar(protoreflect.StringKind, "Identifies this response in the server's log."),
+		"code":     object{"type": "string", "enum": names(s.errorsByCode()), "description": "The general class of the error."},
+		"reason":   object{"type": "string", "x-extensible-enum": reasons, "description": list.String()},
+		"params":   object{"type": "object", "additionalProperties": text, "description": "The values in the message, by name."},
+		"detail":   object{"type": "string", "description": "An English message, which may change between versions."},
 	}, "type", "title", "status", "detail", "code", "reason"), "An error, as defined by RFC 9457.")
 }

@@ -20,10 +20,23 @@ func (s *site) html(p page) []byte {
 	s.link(tree, written)
 	var body, whole bytes.Buffer
 	check(markdown.Renderer().Render(&body, written, tree))
+	article := body.String()
+	if p.Method != nil {
+		article = foldOtherErrors(article)
+	}
 	check(s.layout.Execute(&whole, map[string]any{
-		"Page": p, "Body": template.HTML(body.String()), "Chapters": s.chapters(), "Services": s.services(), "Development": s.Development,
+		"Page": p, "Body": template.HTML(article), "Chapters": s.chapters(), "Sections": s.sections(), "Development": s.Development,
 	}))
 	return whole.Bytes()
+}
+
+// foldOtherErrors moves the uncommon errors of a method's page into a details element, which Markdown lacks.
+func foldOtherErrors(article string) string {
+	before, table, found := strings.Cut(article, `<h3 id="other-errors">`+otherErrors+"</h3>")
+	if !found {
+		return article
+	}
+	return before + "<details><summary>" + otherErrors + "</summary>" + table + "</details>"
 }
 
 // link rewrites the links under n for the served site. Links to Markdown files point to the HTML pages,

@@ -24,8 +24,10 @@ func (s *site) openAPI() []byte {
 	for _, d := range s.types {
 		schemas[s.schemaName(d)] = s.schema(d, nil)
 	}
-	for _, service := range s.services() {
-		tags = append(tags, object{"name": service.Name, "description": service.About})
+	for _, section := range s.sections() {
+		for _, service := range section.Services {
+			tags = append(tags, object{"name": service.Name, "description": service.About})
+		}
 	}
 	for _, m := range s.methods {
 		paths["/v1/"+m.Name] = object{"post": s.operation(m)}
@@ -123,15 +125,18 @@ func (s *site) schema(d protoreflect.Descriptor, required []string) object {
 
 // addEventSchemas adds a schema for each event, and an Event union discriminated by "type".
 func (s *site) addEventSchemas(schemas object) {
-	number := scalarSchema(protoreflect.Int64Kind)
-	text := scalarSchema(protoreflect.StringKind)
 	all := []object{}
 	mapping := object{}
 	for _, name := range names(s.events) {
 		body := typeName(s.events[name])
 		schemas[body] = s.schema(s.events[name], nil)
 		schemas[body+"Event"] = record(object{
-			"type": object{"type": "string", "enum": []string{name}}, "seq": number, "at": number, "by": text, "channel": text, "body": ref(body),
+			"type":    described(object{"type": "string", "enum": []string{name}}, "The name of the event."),
+			"seq":     describedScalar(protoreflect.Int64Kind, "The event's position in its log. Signals have none."),
+			"at":      describedScalar(protoreflect.Int64Kind, "The time of the event, in Unix milliseconds."),
+			"by":      describedScalar(protoreflect.StringKind, "The author's user ID, if visible."),
+			"channel": describedScalar(protoreflect.StringKind, "Set only for a signal that belongs to a conversation: that conversation's channel."),
+			"body":    described(ref(body), firstSentence(s.comment(s.events[name]))),
 		}, "type", "body")
 		all = append(all, ref(body+"Event"))
 		mapping[name] = schemaPath + body + "Event"
@@ -158,6 +163,10 @@ func described(schema object, comment string) object {
 	}
 	schema["description"] = comment
 	return schema
+}
+
+func describedScalar(k protoreflect.Kind, comment string) object {
+	return described(scalarSchema(k), comment)
 }
 
 func scalarSchema(k protoreflect.Kind) object {

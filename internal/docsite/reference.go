@@ -33,6 +33,7 @@ func cell(comment string) string { return strings.ReplaceAll(prose(oneLine(comme
 func (s *site) indexPage() string {
 	var b markdown
 	b.line("# Build on Kith\n\n%s", summary)
+	b.line("\nGo to the API reference for [apps](index.md#api-reference), [backends](index.md#backend-api) or [staff](index.md#staff-api).")
 	for _, c := range s.chapters() {
 		b.line("\n## %s\n", c.Title)
 		for _, p := range c.Pages {
@@ -42,12 +43,7 @@ func (s *site) indexPage() string {
 	b.line("\n## Specifications\n\n- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).",
 		openAPIPath, llmsPath)
 	b.line("- [kith-proto.tgz](%s) The public [.proto files](proto.md), as one archive.", protoArchivePath)
-	for _, service := range s.services() {
-		b.line("\n## %s\n\n%s\n\n| Method | Description |\n| --- | --- |", service.Name, prose(service.About))
-		for _, m := range service.Methods {
-			b.line("| `%s` | %s |", m.Name, cell(firstSentence(s.comment(m.rpc))))
-		}
-	}
+	s.methodIndex(&b)
 	return b.String()
 }
 
@@ -61,9 +57,14 @@ func (s *site) llms() []byte {
 			b.line("- [%s](%s/%s.md): %s", p.Title, home, p.Name, p.About)
 		}
 	}
-	b.line("\n## Specifications\n\n- [OpenAPI](%s): All methods and types as JSON.\n\n## Methods\n", openAPIPath)
-	for _, m := range s.methods {
-		b.line("- [%s](%s/%[1]s.md): %[3]s", m.Name, home, firstSentence(s.comment(m.rpc)))
+	b.line("\n## Specifications\n\n- [OpenAPI](%s): All methods and types as JSON.", openAPIPath)
+	for _, section := range s.sections() {
+		b.line("\n## %s\n", section.Title)
+		for _, service := range section.Services {
+			for _, m := range service.Methods {
+				b.line("- [%s](%s/%[1]s.md): %[3]s", m.Name, home, firstSentence(s.comment(m.rpc)))
+			}
+		}
 	}
 	return []byte(b.String())
 }
@@ -150,18 +151,8 @@ func (s *site) message(b *markdown, d protoreflect.MessageDescriptor, required [
 		if slices.Contains(required, string(f.Name())) {
 			about = "**Required.** " + about
 		}
-		if about == "" && f.Message() != nil {
-			about = firstSentence(s.comment(f.Message()))
-		}
 		b.line("| `%s` | %s | %s |", f.Name(), fieldType(f), cell(about))
 	}
-}
-
-func (s *site) fieldComment(f protoreflect.FieldDescriptor) string {
-	if one := f.ContainingOneof(); one != nil && !one.IsSynthetic() {
-		return strings.TrimSpace(fmt.Sprintf("Part of the oneof *%s*: at most one of its fields can be set. %s", one.Name(), s.comment(f)))
-	}
-	return s.comment(f)
 }
 
 func fieldType(f protoreflect.FieldDescriptor) string {

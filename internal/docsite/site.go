@@ -1,7 +1,6 @@
 package docsite
 
 import (
-	"cmp"
 	"encoding/json"
 	"html/template"
 	"iter"
@@ -120,18 +119,10 @@ func (s *site) services() (all []*service) {
 	return all
 }
 
-// defaultFieldComments holds default descriptions for common fields that have no comment in the .proto file.
-var defaultFieldComments = map[protoreflect.Name]string{
-	"request_id":      "An idempotency key of up to 64 bytes. Use a new value for each command, and reuse it for retries. Over HTTP, you can send the Idempotency-Key header instead.",
-	"conversation_id": "The ID of the conversation.",
-	"user_id":         "The ID of the user, which is the `sub` claim of their tokens.",
-	"seq":             "The sequence number of the message or event in its log.",
-}
-
 // comment returns the doc comment of d without the leading name: "Send sends a message" becomes "Sends a
 // message".
 func (s *site) comment(d protoreflect.Descriptor) string {
-	comment := cmp.Or(s.comments[d.FullName()], defaultFieldComments[d.Name()])
+	comment := s.comments[d.FullName()]
 	rest, named := strings.CutPrefix(comment, string(d.Name())+" ")
 	if verb, _, _ := strings.Cut(rest, " "); named && strings.HasSuffix(verb, "s") {
 		return withoutSubject(rest)
@@ -164,8 +155,15 @@ func class(d protoreflect.MessageDescriptor) pb.Class {
 }
 
 // typeName returns the TypeScript name of d. Types outside kith.v1 are prefixed with their package name.
-func typeName(d protoreflect.Descriptor) (name string) {
-	for part := range strings.SplitSeq(strings.TrimPrefix(string(d.FullName()), string(kithPackage)+"."), ".") {
+func typeName(d protoreflect.Descriptor) string { return pascalCase(relativeName(d), ".") }
+
+// relativeName returns the full name of d without the prefix "kith.v1.". For Kith's types, this is their Java name.
+func relativeName(d protoreflect.Descriptor) string {
+	return strings.TrimPrefix(string(d.FullName()), string(kithPackage)+".")
+}
+
+func pascalCase(text, separator string) (name string) {
+	for part := range strings.SplitSeq(text, separator) {
 		name += strings.ToUpper(part[:1]) + part[1:]
 	}
 	return name

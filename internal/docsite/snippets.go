@@ -44,10 +44,7 @@ func (m *method) Example() string {
 
 func (m *method) sample(f protoreflect.FieldDescriptor) string {
 	name := string(f.Name())
-	kind, _ := scalar(f.Kind())
-	if d := fieldTypeDescriptor(f); d != nil {
-		kind = typeName(d)
-	}
+	kind := elementType(f)
 	switch value, one := samples[name+" "+kind], f.ContainingOneof(); {
 	case name == "request_id", name == "as", one != nil && one.Fields().Get(0) != f: // `as` is an alternative to user_id.
 		return ""
@@ -65,18 +62,25 @@ func (m *method) sample(f protoreflect.FieldDescriptor) string {
 	return ""
 }
 
-// A snippet is a complete program that calls a method.
-type snippet struct{ Name, Language, Code string }
+// A snippet is code that calls a method.
+type snippet struct {
+	Name, Language, Code string
+	SDK                  bool // the code is a fragment for an app that uses an SDK, not a complete program
+}
 
 // Retried reports whether m is a command with a request_id, which makes it safe to retry.
 func (m *method) Retried() bool {
 	return !m.ReadOnly() && m.rpc.Input().Fields().ByName("request_id") != nil
 }
 
-// Snippets returns curl, JavaScript and Go programs that send the example request. Each program reads the
-// token from $KITH_TOKEN.
+// Snippets returns code that sends the example request: SDK calls, followed by curl, JavaScript and Go programs.
+// Each program reads the token from $KITH_TOKEN.
 func (m *method) Snippets() []snippet {
-	all := []snippet{{"curl", "sh", curlCall}, {"JavaScript", "js", jsCall}, {"Go", "go", goCall}}
+	all := []snippet{
+		{Name: "curl", Language: "sh", Code: curlCall},
+		{Name: "fetch", Language: "js", Code: jsCall},
+		{Name: "Go", Language: "go", Code: goCall},
+	}
 	for i, s := range all {
 		lines := slices.DeleteFunc(strings.Split(s.Code, "\n"), func(line string) bool {
 			return m.Open && strings.Contains(line, "Authorization") ||
@@ -84,7 +88,7 @@ func (m *method) Snippets() []snippet {
 		})
 		all[i].Code = fmt.Sprintf(strings.Join(lines, "\n"), defaultBaseURL+"/v1/"+m.Name, m.Example())
 	}
-	return all
+	return append(m.sdkSnippets(), all...)
 }
 
 const curlCall = `curl -sS %s \

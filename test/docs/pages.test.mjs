@@ -19,8 +19,14 @@ test('somebody who has the web client finds a method on a phone, and tries it', 
     'CreateLink',
     'CreateRole',
   ]);
+  assert.deepEqual(await page.locator('.services > p:visible').allInnerTexts(), ['App API: chats']);
   await page.getByRole('navigation').getByRole('link').first().click();
   await page.waitForURL('**/docs/Groups.Create');
+  assert.ok(await page.getByRole('cell', { name: 'chat_name_required' }).isVisible());
+  const uncommon = page.getByRole('cell', { name: 'announcement_too_long' });
+  assert.ok(await uncommon.isHidden());
+  await page.getByText('Other errors').click();
+  await uncommon.waitFor();
   for (const [typed, status] of [
     ['wrong', '401 unauthorized'],
     [token, '200 OK'],

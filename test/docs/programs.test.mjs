@@ -97,6 +97,28 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
   }
 });
 
+test("every TypeScript example matches the SDK's types", async (reader) => {
+  const { paths } = JSON.parse(await get('/openapi.json'));
+  for (const [path, { post }] of Object.entries(paths)) {
+    if (!path.includes('.') || path === '/v1/SignIn.Refresh') continue;
+    if (post.description.includes('Only a server key with the scope')) continue;
+    const [, code] = (await get(post.externalDocs.url)).match('class="language-ts">([^<]*)');
+    await reader.adds(`${post.operationId}.mts`, unescaped(code));
+  }
+  await reader.adds(
+    'globals.d.ts',
+    `declare const kith: import('@kith/sdk').KithClient;
+    declare const auth: import('@kith/sdk').KithAuth;`,
+  );
+  const config = {
+    extends: resolvePath('../../web/tsconfig.json'),
+    compilerOptions: { types: [], noUnusedLocals: false },
+    include: ['*'],
+  };
+  await reader.adds('tsconfig.json', JSON.stringify(config));
+  await reader.runs('tsc >&2');
+});
+
 test('a client that is generated from /openapi.json compiles, and sends text and an image', async (reader) => {
   const server = await Server.start('tenants.demo.policy.end_to_end_encryption=true');
   reader.ends.push(() => server.stop());

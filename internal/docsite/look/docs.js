@@ -5,7 +5,7 @@ const one = (selector) => document.querySelector(selector);
 const all = (selector, within = document) => [...within.querySelectorAll(selector)];
 const make = (tag, className, textContent) => Object.assign(document.createElement(tag), { className, textContent });
 
-const syntax = /(?<comment>(?<!\S)(?:\/\/|#) .*)|(?<string>"(?:\\.|[^"\\\n])*"|'[^'\n]*'|`[^`]*`)|(?<word>(?<![.-])\b(?:async|await|catch|const|defer|else|export|for|from|func|function|if|import|let|new|package|return|throw|try)\b)/g;
+const syntax = /(?<comment>(?<!\S)(?:\/\/|#) .*)|(?<string>"(?:\\.|[^"\\\n])*"|'[^'\n]*'|`[^`]*`)|(?<word>(?<![.-])\b(?:async|await|catch|const|defer|else|export|for|from|func|function|if|import|let|new|package|return|throw|try|val)\b)/g;
 
 function colour(code, text) {
   code.replaceChildren();
@@ -45,6 +45,7 @@ function find({ target }) {
     service.hidden = links.every((a) => a.hidden);
     service.open = words.length > 0 || links.some((a) => a.hasAttribute('aria-current'));
   }
+  for (const section of all('#contents .services')) section.hidden = all('details', section).every((service) => service.hidden);
   one('#guides').hidden = words.length > 0;
   one('#found').textContent = words.length ? `${all('#contents details a:not([hidden])').length} found` : '';
 }
