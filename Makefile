@@ -50,8 +50,8 @@ web: ## rebuild web/dist from web/src
 	@$(SCRIPTS)/web
 
 sdk-typescript: ## pack the TypeScript SDK as bin/kith-sdk.tgz
-	@$(SCRIPTS)/npm-install web
-	node sdk/typescript/pack.mjs bin/kith-sdk.tgz
+	sdk/typescript/pack 0.1.0 bin
+	mv bin/kith_0.1.0_sdk_typescript.tgz bin/kith-sdk.tgz
 
 check: lint check-generated ## run the linters and check the generated code
 
