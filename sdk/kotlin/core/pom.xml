@@ -29,6 +29,7 @@
       <artifactId>kotlinx-coroutines-core-jvm</artifactId>
       <version>1.10.2</version>
     </dependency>
+    <!-- For its protocol messages. -->
     <dependency>
       <groupId>io.github.centrifugal</groupId>
       <artifactId>centrifuge-java</artifactId>

@@ -78,6 +78,8 @@ private class Session {
             "open" -> open(command)
             "close" -> close()
             "sign_out" -> client.signOut()
+            "reconnect" -> client.reconnect()
+            "set_foreground" -> client.setForeground(flag("foreground"))
             "state" -> state()
             "open_direct" -> mapOf("chat" to client.openDirect(text("user")))
             "watch" -> watch(chat, number("tail").toInt())
@@ -89,6 +91,9 @@ private class Session {
             "download" -> client.download(timeline(chat).messages.value.single { it.seq == number("seq") }, File(text("path")))
             "edit" -> client.edit(chat, number("seq"), text("text"))
             "delete" -> client.delete(chat, number("seq"))
+            "react" -> client.react(chat, number("seq"), getAsJsonArray("emoji")?.map { it.asString }.orEmpty())
+            "accept" -> client.accept(chat)
+            "decline" -> client.decline(chat)
             "enqueue" ->
                 client.outbox.enqueue(Api.Groups.change(), ChangeGroupRequest.newBuilder().setConversationId(chat).setName(text("name")).build())
             "retry" -> client.outbox.retry(text("id"))
@@ -101,7 +106,7 @@ private class Session {
                 mapOf("chat" to client.call(Api.Groups.create(), CreateGroupRequest.newBuilder().setName(text("name")).build()).conversationId)
             "sign_in_methods" ->
                 mapOf("password_sign_up" to client.call(Api.SignIn.methods(), SignInMethodsRequest.getDefaultInstance()).passwordSignUp)
-            "storage_full" -> storage.apply { full = command["full"]?.asBoolean == true }
+            "storage_full" -> storage.apply { full = command.flag("full") }
             "stored" -> mapOf("count" to storage.keysContaining(text("text")).size)
             else -> error("unknown op")
         }
@@ -117,13 +122,15 @@ private class Session {
         }
         val getToken = command.text("token_url").ifEmpty { null }?.let { suspend { URI(it).toURL().readText() } }
         val offset = command.number("clock_offset_ms")
+        val defaults = KithOptions().takeIf { command.flag("default_backoff") }
         val options = KithOptions(
             clock = { System.currentTimeMillis() + offset },
-            minBackoff = 10.milliseconds,
-            maxBackoff = 200.milliseconds,
+            minBackoff = defaults?.minBackoff ?: 10.milliseconds,
+            maxBackoff = defaults?.maxBackoff ?: 200.milliseconds,
             onError = { errors += it },
         )
-        client = KithClient.open(url, storage, command.text("token").ifEmpty { null }, getToken, auth, options)
+        val userId = command.text("user_id").ifEmpty { null }
+        client = KithClient.open(url, storage, command.text("token").ifEmpty { null }, getToken, auth, options, userId, command.flag("stay_connected"))
         scope.launch { client.events.collect { event -> event.body?.let { events += it.javaClass.simpleName } } }
     }
 
@@ -155,7 +162,10 @@ private class Session {
             mapOf("id" to it.id, "status" to it.status.name.lowercase(), "error" to it.error?.let(::describe))
         },
         "unread_count" to client.unreadCount.value,
-        "chats" to client.chats.value.map { mapOf("id" to it.id, "title" to it.title, "unread" to it.unread, "last_text" to it.lastMessage?.text) },
+        "chats" to client.chats.value.map {
+            mapOf("id" to it.id, "title" to it.title, "unread" to it.unread, "last_text" to it.lastMessage?.text, "encrypted" to it.encrypted)
+        },
+        "requests" to client.chats.value.filter { it.isRequest }.map { it.id },
         "timelines" to timelines.keys.associateWith {
             timeline(it).run { mapOf("has_older" to hasOlder.value, "typing" to typing.value.toList(), "messages" to messages.value.map(::describe)) }
         },
@@ -166,7 +176,11 @@ private class Session {
 }
 
 private fun describe(message: Message): Map<String, Any?> = message.run {
-    mapOf("id" to id, "seq" to seq, "sender" to sender, "text" to text, "status" to status.name.lowercase(), "error" to error?.let { describe(it) })
+    mapOf(
+        "id" to id, "seq" to seq, "sender" to sender, "text" to text, "status" to status.name.lowercase(), "error" to error?.let { describe(it) },
+        "reactions" to reactions.map { mapOf("emoji" to it.emoji, "count" to it.count, "mine" to it.mine) },
+        "receipt" to receipt?.name?.lowercase(),
+    )
 }
 
 private fun describe(error: KithError): Map<String, Any?> = error.run {
@@ -174,6 +188,8 @@ private fun describe(error: KithError): Map<String, Any?> = error.run {
 }
 
 private fun JsonObject.text(name: String) = get(name)?.asString.orEmpty()
+
+private fun JsonObject.flag(name: String) = get(name)?.asBoolean == true
 
 private fun JsonObject.number(name: String) = get(name)?.asLong ?: 0
 

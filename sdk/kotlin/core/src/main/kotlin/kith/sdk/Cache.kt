@@ -1,6 +1,7 @@
 package kith.sdk
 
 import kith.api.v1.SyncResponse
+import kith.sdk.stored.StoredChat
 import kith.sdk.stored.StoredPosition
 
 /** The chats and the sync token. Call [changed] after modifying a chat. */
@@ -9,6 +10,9 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
 
     /** The chats that have cached messages, least recently changed first. */
     private val withMessages = LinkedHashSet<CachedChat>()
+
+    /** Whether the current sync is known to have started from a complete cache. */
+    private var incremental = false
 
     var position: StoredPosition = StoredPosition.getDefaultInstance()
         private set
@@ -21,19 +25,20 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
         val records = store.read(Keys.CACHE)
         if (records.isEmpty()) return true
         val stored = records[Keys.POSITION]?.let { StoredPosition.parser().parseRecord(it) }
-        val pages = (records - Keys.POSITION).values.mapNotNull { SyncResponse.parser().parseRecord(it) }
-        if (!trusted || stored == null || stored.chats != pages.size) {
+        val storedChats = (records - Keys.POSITION).values.mapNotNull { StoredChat.parser().parseRecord(it) }
+        if (!trusted || stored == null || stored.chats != storedChats.size) {
             for (key in records.keys) store.defer(key) { null }
             return false
         }
         position = stored
-        pages.map { CachedChat.fromStored(it, me) }.associateByTo(byId) { it.id }
+        storedChats.map { CachedChat.fromStored(it, me) }.associateByTo(byId) { it.id }
         chats.sortedBy { it.activeAt }.filterTo(withMessages) { it.log.messages.isNotEmpty() }
         return true
     }
 
     fun applySync(page: SyncResponse, me: String) {
         if (page.reset) clear()
+        if (!position.partial) incremental = position.syncToken.isNotEmpty()
         val people = page.peopleList.associateBy { it.userId }
         for (synced in page.dialogsList) {
             val id = synced.dialog.conversationId
@@ -43,6 +48,7 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
             }
             val chat = byId.getOrPut(id) { CachedChat(synced, me) }
             chat.applySync(synced)
+            if (incremental) chat.lastSynced = chat.dialog.state.last.seq
             chat.peer = people[chat.dialog.peer] ?: chat.peer?.takeIf { it.userId == chat.dialog.peer }
             changed(chat)
         }

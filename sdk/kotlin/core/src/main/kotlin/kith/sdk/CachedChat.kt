@@ -11,8 +11,9 @@ import kith.api.v1.EventType.EVENT_TYPE_STUB
 import kith.api.v1.MessageEdited
 import kith.api.v1.MessageSent
 import kith.api.v1.PersonItem
-import kith.api.v1.SyncResponse
+import kith.api.v1.Side
 import kith.api.v1.SyncedDialog
+import kith.sdk.stored.StoredChat
 
 /** A chat's list entry and messages. They have separate positions, because a sync's state can be newer than its events. */
 internal class CachedChat(synced: SyncedDialog, private val me: String) {
@@ -24,10 +25,29 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
     var peer: PersonItem? = null
     private var snapshot: Chat? = null
 
+    /** The seq of the last message that an incremental sync returned. A new chat has no events, so the [log] may lack it. */
+    var lastSynced = 0L
+
     val activeAt get() = if (dialog.state.hasLast()) dialog.state.last.at else dialog.joinedAt
 
+    /** Whether a stranger has opened the chat without writing. As in `Dialogs.List`, the user does not see it. */
+    val isEmptyRequest get() = dialog.side == Side.ASKED && !dialog.state.hasLast()
+
     fun toChat(): Chat = snapshot?.takeIf { it.dialog === dialog && it.peer === peer }
-        ?: Chat(dialog, peer, dialog.state.last.toMessage(id)).also { snapshot = it }
+        ?: Chat(dialog, peer, dialog.state.last.toMessage(id)?.let(::withReceipt)).also { snapshot = it }
+
+    fun withReceipt(message: Message): Message = when {
+        message.seq == null || message.sender != me -> message
+        message.seq <= dialog.state.peerRead -> message.copy(receipt = Receipt.READ)
+        message.seq <= dialog.state.peerDelivered -> message.copy(receipt = Receipt.DELIVERED)
+        else -> message.copy(receipt = Receipt.SENT)
+    }
+
+    /** Returns the seq to report as delivered, or null. A full sync does not count, because it would take a request for each chat. */
+    fun unreportedDelivery(): Long? {
+        if (dialog.info.type != Conversation.Type.DIRECT || dialog.side == Side.ASKED || dialog.info.encrypted) return null
+        return maxOf(lastSynced, log.messages.lastEntry()?.key ?: 0L).takeIf { it > maxOf(dialog.state.delivered, dialog.state.read) }
+    }
 
     fun applySync(synced: SyncedDialog) {
         val read = dialog.state.read
@@ -86,14 +106,19 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
         dialog = dialog.toBuilder().setState(dialog.state.toBuilder().apply(update)).build()
     }
 
-    /** Returns the stored form: a sync page with this chat and up to [limit] of its latest messages. */
-    fun toStored(limit: Int): SyncResponse {
+    /** Returns the stored form, with up to [limit] of the latest messages. */
+    fun toStored(limit: Int): StoredChat {
         // Posts are not stored, because a reader can lose access to them without an event.
         val hasPosts = dialog.info.type == Conversation.Type.TRIBE || dialog.info.type == Conversation.Type.PAGE
-        val events = log.messages.descendingMap().values.take(if (hasPosts) 0 else limit).asReversed().map { it.toEvent() }
+        val messages = log.messages.descendingMap().values.take(if (hasPosts) 0 else limit).asReversed()
+        val events = messages.map { it.toEvent() }
         val synced = SyncedDialog.newBuilder().setDialog(dialog).addAllEvents(events).setThrough(log.through)
             .setMore(log.hasOlder || events.size < log.messages.size)
-        return SyncResponse.newBuilder().addDialogs(synced).addAllPeople(listOfNotNull(peer)).build()
+        val stored = StoredChat.newBuilder().setSynced(synced)
+            .addAllReactions(messages.filter { it.reactions.isNotEmpty() }.map { it.storedReactions() })
+            .addAllFreshReactions(events.map { it.seq }.filter(log.reactions::isFresh))
+        if (peer != null) stored.setPeer(peer)
+        return stored.build()
     }
 
     private fun countMessage(event: Event) = updateState {
@@ -149,9 +174,11 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
         private const val MAX_UNREAD = 9999
         private val MISSED_CALL = setOf(CallRecord.Outcome.MISSED, CallRecord.Outcome.CANCELED, CallRecord.Outcome.BUSY)
 
-        fun fromStored(stored: SyncResponse, me: String) = CachedChat(stored.getDialogs(0), me).apply {
-            log.hasOlder = stored.getDialogs(0).more
-            peer = stored.peopleList.firstOrNull()
+        fun fromStored(stored: StoredChat, me: String) = CachedChat(stored.synced, me).apply {
+            log.hasOlder = stored.synced.more
+            peer = stored.peer.takeIf { stored.hasPeer() }
+            stored.reactionsList.forEach(log.reactions::set)
+            for (seq in log.messages.keys - stored.freshReactionsList.toSet()) log.reactions.invalidate(seq)
         }
     }
 }

@@ -5,6 +5,8 @@ import java.util.concurrent.TimeUnit
 import kotlinx.coroutines.suspendCancellableCoroutine
 import okhttp3.Call
 import okhttp3.Callback
+import okhttp3.ConnectionPool
+import okhttp3.Dispatcher
 import okhttp3.HttpUrl
 import okhttp3.HttpUrl.Companion.toHttpUrlOrNull
 import okhttp3.MediaType.Companion.toMediaType
@@ -12,12 +14,17 @@ import okhttp3.OkHttpClient
 import okhttp3.Request
 import okhttp3.RequestBody.Companion.toRequestBody
 import okhttp3.Response
+import okhttp3.WebSocket
+import okhttp3.WebSocketListener
 
 /** How long to wait for a response. It is long because retrying on a slow network only adds traffic. */
 internal const val RESPONSE_TIMEOUT_MILLIS = 30_000L
 
 internal class Http(url: String) {
     private val base = url.toHttpUrlOrNull() ?: throw KithError("invalid", "url must start with https:// or http://")
+
+    // An open WebSocket counts as a running call, so a shared dispatcher would limit the clients in a process.
+    private val dispatcher by lazy { Dispatcher(shared.dispatcher.executorService) }
 
     fun url(path: String): HttpUrl.Builder = base.newBuilder().addPathSegments(path)
 
@@ -29,7 +36,7 @@ internal class Http(url: String) {
     /** Sends a request, and runs [read] on one of OkHttp's threads. Cancellation also aborts the response's body. */
     suspend fun <T> execute(request: Request.Builder, token: String?, read: (Response) -> T): T = suspendCancellableCoroutine { waiter ->
         if (token != null) request.header("Authorization", "Bearer $token")
-        val call = client.newCall(request.build())
+        val call = client(pool).newCall(request.build())
         waiter.invokeOnCancellation { call.cancel() }
         call.enqueue(object : Callback {
             override fun onFailure(call: Call, e: IOException) = waiter.resumeWith(Result.failure(offline(e)))
@@ -40,9 +47,31 @@ internal class Http(url: String) {
         })
     }
 
-    private companion object {
-        val client by lazy {
+    /** Opens a WebSocket on a new connection, because a pooled one may be dead. */
+    fun openWebSocket(listener: WebSocketListener): WebSocket {
+        val request = Request.Builder().url(url("connection/websocket").build()).header("Sec-WebSocket-Protocol", "centrifuge-protobuf")
+        return client(ConnectionPool()).newWebSocket(request.build(), listener)
+    }
+
+    /** Fails the running requests with `offline`. */
+    fun cancelCalls() = dispatcher.cancelAll()
+
+    private fun client(pool: ConnectionPool) = shared.newBuilder().dispatcher(dispatcher).connectionPool(pool).build()
+
+    companion object {
+        @Volatile
+        private var pool = ConnectionPool()
+
+        /** Makes later requests use new connections. Eviction alone would keep an HTTP/2 connection that is in use. */
+        fun dropConnections() {
+            pool.evictAll()
+            pool = ConnectionPool()
+        }
+
+        /** Holds the threads and the TLS session cache of all connections. */
+        private val shared by lazy {
             OkHttpClient.Builder()
+                .minWebSocketMessageToCompress(Long.MAX_VALUE) // The size of a compressed request would depend on its text.
                 .readTimeout(RESPONSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .writeTimeout(RESPONSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .build()

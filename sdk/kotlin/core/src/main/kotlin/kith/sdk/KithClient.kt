@@ -2,10 +2,12 @@ package kith.sdk
 
 import com.google.protobuf.MessageLite
 import java.io.File
+import kith.api.v1.AcceptDirectRequest
 import kith.api.v1.Activity
 import kith.api.v1.Api
 import kith.api.v1.Content
 import kith.api.v1.Conversation
+import kith.api.v1.DeclineDirectRequest
 import kith.api.v1.DeleteRequest
 import kith.api.v1.EditRequest
 import kith.api.v1.HistoryRequest
@@ -14,11 +16,11 @@ import kith.api.v1.Method
 import kith.api.v1.OpenDirectRequest
 import kith.api.v1.PersonItem
 import kith.api.v1.PushAddress
+import kith.api.v1.ReactRequest
 import kith.api.v1.RegisterPushRequest
 import kith.api.v1.Reply
 import kith.api.v1.RevokeRequest
 import kith.api.v1.SendRequest
-import kith.api.v1.Side
 import kith.api.v1.SignOutDeviceRequest
 import kith.api.v1.TypeRequest
 import kith.sdk.Connection.Ending
@@ -66,6 +68,8 @@ class KithClient private constructor(
     getToken: (suspend () -> String)?,
     private val auth: KithAuth?,
     internal val options: KithOptions,
+    private val expectedUserId: String?,
+    stayConnected: Boolean,
 ) {
     // All mutable state is confined to this dispatcher, so code between suspension points is atomic.
     private val dispatcher = Dispatchers.IO.limitedParallelism(1)
@@ -79,7 +83,8 @@ class KithClient private constructor(
     internal val timelines = Timelines(this)
     internal val cache: Cache = Cache(store, timelines::isOpen, ::changed)
     internal val sync = Sync(this)
-    internal val connection = Connection(http.url("connection/websocket").toString(), tokens, scope, options, sync)
+    internal val connection = Connection(http, tokens, scope, options, sync)
+    internal val lifecycle: Lifecycle = Lifecycle(this, stayConnected)
     internal val guard = PlaintextGuard(cache, connection)
     internal val transfers = Transfers(this)
 
@@ -93,11 +98,11 @@ class KithClient private constructor(
     private val shutdownLock = Mutex()
     private var loaded = false
 
-    /** "TENANT/USER", or null until the first token. */
+    /** "TENANT/USER", or null while the user is unknown. */
     @Volatile
     private var owner: String? = null
 
-    /** The user's ID. It is empty only if the storage is new and `getToken` has not succeeded yet. */
+    /** The user's ID. It is empty only if the storage is new, [open] got no `userId`, and `getToken` has not succeeded yet. */
     val userId: String get() = owner?.substringAfter('/').orEmpty()
 
     val status: StateFlow<Status> = statusState.asStateFlow()
@@ -115,7 +120,7 @@ class KithClient private constructor(
 
     /** Returns the ID of the direct chat with a user, creating it if needed. An existing chat is also found offline. */
     suspend fun openDirect(userId: String): Long = perform {
-        cache.chats.find { it.dialog.peer == userId && it.dialog.info.type == Conversation.Type.DIRECT && !it.dialog.info.encrypted }?.id
+        cache.chats.find { it.dialog.peer == userId && it.dialog.info.type == Conversation.Type.DIRECT && !it.dialog.info.encrypted && !it.isEmptyRequest }?.id
             ?: call(Api.Directs.open(), OpenDirectRequest.newBuilder().setUserId(userId).build()).conversationId
     }
 
@@ -196,6 +201,27 @@ class KithClient private constructor(
         outbox.enqueue(Api.Messages.delete(), DeleteRequest.newBuilder().setConversationId(chatId).addSeqs(seq).build())
     }
 
+    /**
+     * Queues a replacement of all the user's reactions to a message, and returns the ID of its outbox item. An empty list removes
+     * them. [Message.reactions] changes at once, and changes back if the item fails. It throws the same errors as [send].
+     */
+    suspend fun react(chatId: Long, seq: Long, emojis: List<String>): String =
+        outbox.enqueue(Api.Reactions.react(), ReactRequest.newBuilder().setConversationId(chatId).setSeq(seq).addAllEmoji(emojis).build())
+
+    /** Accepts a [message request][Chat.isRequest]. It throws `offline` without a connection. */
+    suspend fun accept(chatId: Long) {
+        call(Api.Directs.accept(), AcceptDirectRequest.newBuilder().setConversationId(chatId).build())
+    }
+
+    /**
+     * Declines a [message request][Chat.isRequest], which removes it from [chats]. The sender is not told.
+     *
+     * @throws KithError with the code `offline`, or the reason `not_message_request`.
+     */
+    suspend fun decline(chatId: Long) {
+        call(Api.Directs.decline(), DeclineDirectRequest.newBuilder().setConversationId(chatId).build())
+    }
+
     /** Shows the other members that the user is typing. Call it on each keystroke: it is throttled, and never fails. */
     fun sendTyping(chatId: Long, activity: Activity = Activity.ACTIVITY_UNSPECIFIED) {
         scope.launch {
@@ -237,13 +263,19 @@ class KithClient private constructor(
     /**
      * Calls any method, such as `Api.Groups.create()`, over WebSocket or HTTP as the method requires. It fills in an empty
      * `request_id`, and retries briefly after a lost response. Use [Outbox.enqueue] for a command that must survive going offline.
+     * In the background, it connects for the call.
      *
      * @throws KithError with the server's error, or `offline` after 5 seconds without a connection. A new client first
      *   waits up to 30 seconds for its first connection attempt.
      */
     suspend fun <Req : MessageLite, Res : MessageLite> call(method: Method<Req, Res>, request: Req): Res = perform {
+        if (method.usesHttp) callWithRetries(method, request) else lifecycle.withConnection { callWithRetries(method, request) }
+    }
+
+    /** Is like [call], but does not connect in the background. */
+    internal suspend fun <Req : MessageLite, Res : MessageLite> callWithRetries(method: Method<Req, Res>, request: Req): Res {
         val encoded = EncodedRequest(method, request)
-        val overHttp = method.isHttpOnly || method.isOpen || method.isAlways
+        val overHttp = method.usesHttp
         val backoff = Backoff(options)
         var attemptsLeft = if (method.isQuery || method.requestIdField != 0) MAX_CALL_ATTEMPTS else 1
         var reply: ByteArray? = null
@@ -260,11 +292,24 @@ class KithClient private constructor(
                 backoff.pause()
             }
         }
-        method.decode(reply)
+        return method.decode(reply)
     }
 
-    /** Skips the wait before the next connection attempt. Call it when the network returns or the app enters the foreground. */
-    fun reconnect() = connection.wakeUp()
+    /** Replaces the connections at once. Call it when the network changes. It does nothing while disconnected in the background. */
+    fun reconnect() {
+        scope.launch { lifecycle.reconnect() }
+    }
+
+    /**
+     * Reports whether the app is on screen, and returns at once. The user gets no push notifications while it is.
+     *
+     * With `false`, the client sends its outbox for up to 5 seconds and disconnects, unless it was opened with `stayConnected`.
+     * It then connects only briefly, when the app queues a command or makes a [call]. With `true`, it connects anew and syncs.
+     * A client that never calls this stays connected.
+     */
+    fun setForeground(foreground: Boolean) {
+        scope.launch { lifecycle.setForeground(foreground) }
+    }
 
     /**
      * Signs this device out, and erases the user's local data, including unsent messages. If the server is unreachable, the
@@ -338,8 +383,9 @@ class KithClient private constructor(
         if (changedChats.isEmpty()) return
         outbox.settleCached()
         timelines.publish(changedChats)
+        changedChats.forEach(sync::checkDelivery)
         changedChats.clear()
-        chatsState.value = cache.chats.filter { !it.dialog.state.deleted && it.dialog.info.type != Conversation.Type.THREAD }
+        chatsState.value = cache.chats.filter { !it.dialog.state.deleted && !it.isEmptyRequest && it.dialog.info.type != Conversation.Type.THREAD }
             .sortedWith(CHAT_ORDER).map { it.toChat() }
         countUnread()
         outbox.publish()
@@ -348,7 +394,7 @@ class KithClient private constructor(
     private fun countUnread() {
         val now = options.clock()
         unreadState.value = chats.value
-            .filter { it.dialog.side != Side.ASKED && it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
+            .filter { !it.isRequest && it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
             .sumOf { it.unread }
     }
 
@@ -364,6 +410,8 @@ class KithClient private constructor(
         val hadOwner = owner != null
         if (token != null) {
             tokens.set(token)
+        } else if (expectedUserId != null) {
+            if (userId != expectedUserId) setOwner(provisionalOwner(expectedUserId))
         } else {
             val first = scope.async { tokens.get() } // If it fails, the connection tries again.
             withTimeoutOrNull(TOKEN_WAIT) { first.join() }
@@ -380,7 +428,8 @@ class KithClient private constructor(
                 tick()
             }
         }
-        scope.launch { endSession(connection.run()) }
+        connection.start()
+        scope.launch { endSession(connection.ending.await()) }
     }
 
     private suspend fun endSession(ending: Ending) = withContext(NonCancellable) {
@@ -410,16 +459,24 @@ class KithClient private constructor(
 
     /** Binds the storage to a token's user. A running client never changes its user. */
     private fun checkOwner(claims: Claims) {
+        if (expectedUserId != null && claims.userId != expectedUserId) throw sessionMismatch()
         val next = "${claims.tenant}/${claims.userId}"
         if (next == owner) return
+        if (owner == provisionalOwner(claims.userId)) return setOwner(next, sameUser = true)
         if (owner != null && loaded) {
             setStatus(Status.SIGNED_OUT)
             job.cancel()
             clearMemory()
             owner?.let(store::deactivate)
-            throw KithError(KithError.UNAUTHORIZED, "the token belongs to another user")
+            throw sessionMismatch()
         }
-        owner?.let(store::deactivate)
+        setOwner(next)
+    }
+
+    private fun sessionMismatch() = KithError(KithError.UNAUTHORIZED, "the token belongs to another user", "session_mismatch")
+
+    private fun setOwner(next: String, sameUser: Boolean = false) {
+        if (!sameUser) owner?.let(store::deactivate)
         store.activate(next)
         owner = next
         if (loaded) outbox.load()
@@ -466,6 +523,9 @@ class KithClient private constructor(
          * @param getToken Returns a new token from your backend. It is retried if it throws, unless it throws a [KithError]
          *   with the code `unauthorized`.
          * @param auth A session from the built-in sign-in.
+         * @param userId The expected user. Their stored data is returned without waiting up to 3 seconds for [getToken]. A token
+         *   for another user is never used: it signs the client out, or as [token] throws `session_mismatch`, and the data is kept.
+         * @param stayConnected Keeps the connection after `setForeground(false)`, for example for calls.
          */
         suspend fun open(
             url: String,
@@ -474,14 +534,16 @@ class KithClient private constructor(
             getToken: (suspend () -> String)? = null,
             auth: KithAuth? = null,
             options: KithOptions = KithOptions(),
+            userId: String? = null,
+            stayConnected: Boolean = false,
         ): KithClient {
             if ((auth == null) == (token == null && getToken == null)) throw KithError("invalid", "pass one of token, getToken and auth")
             val fetch: (suspend () -> String)? = when {
                 auth != null -> auth::refresh
-                getToken != null -> suspend { withContext(Dispatchers.IO) { getToken() } }
+                getToken != null -> suspend { runDetached(getToken) }
                 else -> null
             }
-            val client = KithClient(url, storage, fetch, auth, options)
+            val client = KithClient(url, storage, fetch, auth, options, userId, stayConnected)
             try {
                 withContext(client.dispatcher) { client.start(token ?: auth?.accessToken()) }
             } catch (e: Exception) {
@@ -489,6 +551,16 @@ class KithClient private constructor(
                 throw e
             }
             return client
+        }
+
+        /** Runs the app's code so that cancellation does not wait for it. It may be blocked on a dead network. */
+        private suspend fun runDetached(action: suspend () -> String): String {
+            val result = CoroutineScope(Dispatchers.IO).async { action() }
+            try {
+                return result.await()
+            } finally {
+                result.cancel()
+            }
         }
     }
 }

@@ -5,11 +5,13 @@ import kith.api.v1.Event
 import kith.api.v1.EventType.EVENT_TYPE_MESSAGES_EXPIRED
 import kith.api.v1.EventType.EVENT_TYPE_MESSAGE_EDITED
 import kith.api.v1.EventType.EVENT_TYPE_MESSAGE_REVOKED
+import kith.api.v1.EventType.EVENT_TYPE_REACTED
 import kith.api.v1.HistoryResponse
 import kith.api.v1.MessageEdited
 import kith.api.v1.MessageRevoked
 import kith.api.v1.MessageSent
 import kith.api.v1.MessagesExpired
+import kith.api.v1.Reacted
 import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.sync.withLock
 
@@ -19,6 +21,7 @@ internal typealias Change = (Message) -> Message?
 /** A chat's latest messages. It has every visible message from [from] to [through], and no others. */
 internal class MessageLog(private val chatId: Long, through: Long) {
     val messages = TreeMap<Long, Message>()
+    val reactions = LogReactions(messages)
     var from = through + 1
         private set
     var through = through
@@ -37,6 +40,7 @@ internal class MessageLog(private val chatId: Long, through: Long) {
         through = event.seq
         event.toMessage(chatId)?.let { messages[event.seq] = it }
         changeOf(event)?.let(::change)
+        if (event.eventType == EVENT_TYPE_REACTED) reactions.invalidate(Reacted.parseFrom(event.body).seq)
     }
 
     fun advanceTo(seq: Long) {
@@ -47,6 +51,7 @@ internal class MessageLog(private val chatId: Long, through: Long) {
         changesWhileLoading?.add(change)
         val entries = messages.entries.iterator()
         for (entry in entries) change(entry.value)?.let(entry::setValue) ?: entries.remove()
+        reactions.prune()
     }
 
     /** Drops the oldest messages beyond [limit]. */
@@ -55,6 +60,7 @@ internal class MessageLog(private val chatId: Long, through: Long) {
             from = messages.pollFirstEntry().key + 1
             hasOlder = true
         }
+        reactions.prune()
     }
 
     /** Adds the page before [from], and returns the number of messages added. */
@@ -70,6 +76,7 @@ internal class MessageLog(private val chatId: Long, through: Long) {
         if (from != before) return 0 // The log was trimmed, so the page would leave a gap.
         val older = page.eventsList.mapNotNull { changes.fold(it.toMessage(chatId)) { message, change -> message?.let(change) } }
         older.associateByTo(messages) { it.seq!! }
+        for (message in older) reactions.invalidate(message.seq!!)
         from = page.eventsList.firstOrNull()?.firstSeq ?: from
         hasOlder = page.moreBefore && from < before
         older.size

@@ -12,11 +12,13 @@ import kith.api.v1.Hole
 import kith.api.v1.Media
 import kith.api.v1.MessageSent
 import kith.api.v1.PersonItem
+import kith.api.v1.Side
 import kith.api.v1.Text
 import kith.api.v1.TextEntity
 
 /** The state of a client. Stored chats are readable, and messages can be queued, before it is [ONLINE]. */
 enum class Status {
+    /** Not connected. This includes a client that has disconnected in the background. */
     CONNECTING,
 
     /** Connected, and fetching missed changes. */
@@ -46,9 +48,15 @@ data class Chat(val dialog: DialogItem, val peer: PersonItem?, val lastMessage: 
 
     /** Whether the chat is end-to-end encrypted. This SDK can neither read nor send its messages. */
     val encrypted: Boolean get() = dialog.info.encrypted
+
+    /** Whether the chat is a message request that the user can [accept][KithClient.accept] or [decline][KithClient.decline]. */
+    val isRequest: Boolean get() = dialog.side == Side.ASKED
 }
 
 enum class MessageStatus { PENDING, SENT, FAILED }
+
+/** The progress of the user's own message. It stays [SENT], except in a direct chat where both users have read receipts on. */
+enum class Receipt { SENT, DELIVERED, READ }
 
 /**
  * A message in a [Timeline].
@@ -59,6 +67,8 @@ enum class MessageStatus { PENDING, SENT, FAILED }
  * @property at When the message was sent or queued, in Unix milliseconds.
  * @property body The API's message, which includes the quoted message and the time of the last edit.
  * @property error Why the message failed.
+ * @property reactions The reactions in order of first use, including the user's queued ones. It is empty in [Chat.lastMessage].
+ * @property receipt Null unless the message is the user's own, and has been sent.
  */
 data class Message(
     val id: String,
@@ -69,6 +79,8 @@ data class Message(
     val body: MessageSent,
     val status: MessageStatus = MessageStatus.SENT,
     val error: KithError? = null,
+    val reactions: List<Reaction> = emptyList(),
+    val receipt: Receipt? = null,
 ) {
     /** The content. Its `typeCase` is `TYPE_NOT_SET` if the type is newer than this SDK. */
     val content: Content get() = body.content

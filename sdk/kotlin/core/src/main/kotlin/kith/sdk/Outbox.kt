@@ -7,12 +7,15 @@ import kith.api.v1.Content
 import kith.api.v1.MarkReadRequest
 import kith.api.v1.MessageSent
 import kith.api.v1.Method
+import kith.api.v1.ReactRequest
 import kith.api.v1.SendRequest
 import kith.sdk.stored.StoredCommand
 import kith.sdk.stored.StoredUpload
 import kotlin.time.Duration.Companion.milliseconds
 import kotlinx.coroutines.Job
+import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.asStateFlow
@@ -54,6 +57,7 @@ class Outbox internal constructor(private val client: KithClient) {
         val command = entry.command.toBuilder().clearError().clearFirstSentAt().build()
         client.store.write(mapOf(Keys.OUTBOX + id to command.toRecord()))
         put(command)
+        client.lifecycle.flush()
     }
 
     /** Removes an item. One that is already on its way to the server can still take effect. */
@@ -65,13 +69,17 @@ class Outbox internal constructor(private val client: KithClient) {
         changed(command.chatId)
     }
 
-    /** Waits until no item is pending, however long the device is offline. It throws if the client is signed out or closed. */
+    /**
+     * Waits until no item is pending, however long the device is offline. Meanwhile, the client stays connected even in the
+     * background. It throws if the client is signed out or closed.
+     */
     suspend fun flush(): Unit = client.perform {
-        combine(items, client.status) { items, status ->
+        val finished = combine(items, client.status) { items, status ->
             val done = items.all { it.error != null }
             if (!done && status == Status.SIGNED_OUT) throw signedOut()
             done
-        }.first { it }
+        }
+        if (items.value.any { it.error == null }) client.lifecycle.withConnection { finished.first { it } }
         client.store.flush()
     }
 
@@ -80,7 +88,11 @@ class Outbox internal constructor(private val client: KithClient) {
         val encoded = EncodedRequest(method, request)
         client.guard.checkCached(method.name, encoded.chatId)
         if (encoded.id in entries) throw KithError("conflict", "the outbox already has this request_id", "request_id_reused")
-        val obsolete = if (request is MarkReadRequest) earlierMarkers(request) else emptySet()
+        val obsolete = when (request) {
+            is MarkReadRequest -> earlierMarkers(request)
+            is ReactRequest -> earlierReactions(request)
+            else -> emptySet()
+        }
         if (entries.size - obsolete.size >= MAX_ITEMS) {
             throw KithError(KithError.OUTBOX_FULL, "the outbox is full", params = mapOf("limit" to "$MAX_ITEMS"))
         }
@@ -91,6 +103,7 @@ class Outbox internal constructor(private val client: KithClient) {
         client.store.write(obsolete.associate { Keys.OUTBOX + it to null } + (Keys.OUTBOX + command.id to command.toRecord()))
         entries.keys.removeAll(obsolete)
         put(command)
+        client.lifecycle.flush()
         return command.id
     }
 
@@ -110,6 +123,18 @@ class Outbox internal constructor(private val client: KithClient) {
         commands.sortedBy { it.order }.forEach(::put)
         lastOrder = commands.maxOfOrNull { it.order } ?: 0
     }
+
+    /** Aborts uploads and backoffs. Sending continues as soon as the client is online. */
+    internal fun restart() {
+        for ((chatId, sender) in senders.toMap()) {
+            sender.cancel()
+            changed(chatId)
+        }
+    }
+
+    /** Returns the user's queued reactions in a chat, by the seq of their message. */
+    internal fun pendingReactions(chatId: Long): Map<Long, List<String>> =
+        entries.values.filter { it.command.chatId == chatId && it.isWaiting }.mapNotNull { it.reaction }.associate { it.seq to it.emojiList }
 
     internal fun saveAll() {
         for ((id, entry) in entries) client.store.defer(Keys.OUTBOX + id) { entry.command }
@@ -162,6 +187,17 @@ class Outbox internal constructor(private val client: KithClient) {
             MarkReadRequest.parseFrom(it.command.request).seq <= request.seq
     }.keys
 
+    /** A request that may be in flight is kept, so that it cannot overtake the new one. */
+    private fun earlierReactions(request: ReactRequest) = entries.filterValues {
+        it.command.chatId == request.conversationId && it.reaction?.seq == request.seq && (!it.isWaiting || it.command.firstSentAt == 0L)
+    }.keys
+
+    private fun applyReaction(request: ReactRequest) {
+        val chat = client.cache[request.conversationId] ?: return
+        chat.log.reactions.setMine(request.seq, request.emojiList, client.userId)
+        client.cache.changed(chat)
+    }
+
     private fun next(chatId: Long) = entries.values.find { it.command.chatId == chatId && it.isWaiting }?.command
 
     private suspend fun sendAll(chatId: Long) {
@@ -174,7 +210,9 @@ class Outbox internal constructor(private val client: KithClient) {
                 send(entries[command.id]?.command ?: continue)
                 backoff.reset()
             } catch (e: KithError) {
+                currentCoroutineContext().ensureActive() // After a restart, another sender has taken over.
                 when {
+                    e.code == KithError.OFFLINE && client.status.value != Status.ONLINE -> continue // The connection has its own backoff.
                     e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()
                     command.method == MARK_READ -> remove(command)
                     else -> update(command.id) { error = e.toJson() }
@@ -206,6 +244,7 @@ class Outbox internal constructor(private val client: KithClient) {
         }
         if (headOf(command.chatId) < command.head) update(command.id) { head = headOf(command.chatId) } // The server was restored.
         val reply = client.transmit(command.method, command.request.toByteArray(), command.httpOnly)
+        if (command.method == REACT) applyReaction(ReactRequest.parseFrom(command.request))
         val sentSeq = if (command.method == SEND) Api.Messages.send().decode(reply).seq else 0
         if (sentSeq == 0L) return remove(command)
         update(command.id) { seq = sentSeq }
@@ -252,6 +291,7 @@ class Outbox internal constructor(private val client: KithClient) {
             if (command.error.isEmpty()) null else KithError.fromJson(command.error),
             if (!command.hasUpload()) null else if (command.firstSentAt == 0L) 0f else 1f,
         )
+        val reaction = if (command.method == REACT) ReactRequest.parseFrom(command.request) else null
         val message = (if (command.method == SEND) SendRequest.parseFrom(command.request) else null)
             ?.takeUnless { it.content.custom.quiet }
             ?.let { MessageSent.newBuilder().setContent(it.content).setReplyTo(it.reply.seq).build() }
@@ -268,6 +308,7 @@ class Outbox internal constructor(private val client: KithClient) {
         /** How long to wait for a sent message's event before syncing. A large chat may send none. */
         private val EVENT_WAIT = 500.milliseconds
         private const val SEND = "Messages.Send"
+        private const val REACT = "Reactions.React"
         private const val MARK_READ = "Receipts.MarkRead"
     }
 }

@@ -12,6 +12,9 @@ import kith.api.v1.ForwardRequest
 import kith.api.v1.Method
 import kith.api.v1.RosterRequest
 
+/** The error codes of a query about a chat or a feature that is unavailable to the user. */
+internal val NO_ACCESS = setOf("not_found", "denied", "unsupported")
+
 internal fun randomId() = UUID.randomUUID().toString().replace("-", "")
 
 /** An encoded request. It gets a random request ID if its method accepts one and the caller set none. */
@@ -49,6 +52,8 @@ internal class EncodedRequest(method: Method<*, *>, request: MessageLite) {
     }
 }
 
+internal val Method<*, *>.usesHttp get() = isHttpOnly || isOpen || isAlways
+
 @Suppress("UNCHECKED_CAST")
 internal fun <Res : MessageLite> Method<*, Res>.decode(bytes: ByteArray): Res = try {
     response.parserForType.parseFrom(bytes) as Res
@@ -70,7 +75,7 @@ internal class PlaintextGuard(private val cache: Cache, private val connection: 
             connection.call(Api.Encryption.roster(), RosterRequest.newBuilder().setConversationId(chatId).build())
         } catch (e: KithError) {
             // Users can write to some chats without being members, such as comment threads.
-            if (e.reason == "chat_not_encrypted" || e.code in setOf("not_found", "denied", "unsupported")) return
+            if (e.reason == "chat_not_encrypted" || e.code in NO_ACCESS) return
             throw e
         }
         throw refusal()

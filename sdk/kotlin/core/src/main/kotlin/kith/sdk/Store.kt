@@ -29,6 +29,9 @@ internal object Keys {
     fun inactive(owner: String) = "inactive/${URLEncoder.encode(owner, "UTF-8")}/"
 }
 
+/** The owner of a storage whose user is known, but whose tenant is not, because no token has arrived yet. */
+internal fun provisionalOwner(userId: String) = "?/$userId"
+
 /** Batches writes to a [Storage]. Deferred changes are written together, so the sync token always matches the cache. */
 internal class Store(private val storage: Storage, private val scope: CoroutineScope, private val options: KithOptions) {
     private val deferred = HashMap<String, () -> MessageLite?>()
@@ -81,7 +84,11 @@ internal class Store(private val storage: Storage, private val scope: CoroutineS
     }
 
     /** Records the storage's owner, and restores their outbox. */
-    fun activate(owner: String) = write(moves(Keys.inactive(owner), Keys.OUTBOX) + ownerRecord(owner))
+    fun activate(owner: String) {
+        val provisional = provisionalOwner(owner.substringAfter('/'))
+        val outbox = moves(Keys.inactive(owner), Keys.OUTBOX) + moves(Keys.inactive(provisional), Keys.OUTBOX)
+        write(outbox + deletions(listOf(Keys.OWNER)) + ownerRecord(owner))
+    }
 
     /** The owner is part of the key, so it survives a corrupt value. */
     fun ownerRecord(owner: String) = mapOf(Keys.OWNER + owner to byteArrayOf(1))

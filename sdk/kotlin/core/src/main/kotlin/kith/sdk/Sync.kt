@@ -12,10 +12,14 @@ import kith.api.v1.EventType.EVENT_TYPE_HOLE
 import kith.api.v1.EventType.EVENT_TYPE_MESSAGE_EDITED
 import kith.api.v1.EventType.EVENT_TYPE_MESSAGE_SENT
 import kith.api.v1.EventType.EVENT_TYPE_OWN_RIGHTS_CHANGED
+import kith.api.v1.EventType.EVENT_TYPE_REACTED
+import kith.api.v1.EventType.EVENT_TYPE_REACTION_COUNTS_CHANGED
 import kith.api.v1.EventType.EVENT_TYPE_READ_MOVED
 import kith.api.v1.EventType.EVENT_TYPE_TYPED
 import kith.api.v1.GetPeopleRequest
+import kith.api.v1.MarkDeliveredRequest
 import kith.api.v1.PersonItem
+import kith.api.v1.ReactionCountsChanged
 import kith.api.v1.ReadMoved
 import kith.api.v1.SyncRequest
 import kith.api.v1.Typed
@@ -32,6 +36,7 @@ import kotlinx.coroutines.withTimeoutOrNull
 internal class Sync(private val client: KithClient) : Connection.Listener {
     private val cache get() = client.cache
     private val requests = Channel<Unit>(Channel.CONFLATED)
+    private val deliveries = Channel<Unit>(Channel.CONFLATED)
     private var job: Job? = null
 
     /** The chat events since the running sync began, or null between syncs. Its pages may predate them. */
@@ -45,9 +50,18 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         requests.trySend(Unit)
     }
 
+    /** Schedules a delivery receipt if the chat needs one. */
+    fun checkDelivery(chatId: Long) {
+        if (cache[chatId]?.unreportedDelivery() != null) deliveries.trySend(Unit)
+    }
+
     override fun onConnected() {
         client.setStatus(Status.SYNCING)
-        job = client.scope.launch { run() }
+        job = client.scope.launch {
+            launch { reportDeliveries() }
+            run()
+        }
+        client.lifecycle.report()
     }
 
     override fun onDisconnected() {
@@ -56,7 +70,15 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         client.setStatus(Status.CONNECTING)
     }
 
-    override fun onChannelsChanged() = request()
+    override fun onHeartbeat() = client.lifecycle.report()
+
+    /** The server announces each chat before its first event. That is news only if the chat is unknown, or no longer large. */
+    override fun onSubscribed(channel: String) {
+        val chat = chatIdOf(channel)?.let(cache::get)
+        if (chat == null || chat.dialog.info.large) request()
+    }
+
+    override fun onUnsubscribed() = request()
 
     override fun onEvent(channel: String, event: Event) {
         val chatId = chatIdOf(channel)
@@ -67,7 +89,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         }
         when (event.eventType) {
             EVENT_TYPE_MESSAGE_SENT -> client.timelines.setTyping(chatId, event.by, false)
-            EVENT_TYPE_MESSAGE_EDITED, EVENT_TYPE_HOLE -> {}
+            EVENT_TYPE_MESSAGE_EDITED, EVENT_TYPE_REACTED, EVENT_TYPE_HOLE -> {}
             EVENT_TYPE_CONTACT_CHANGED -> {
                 val userId = ContactChanged.parseFrom(event.body).userId
                 stalePeers += cache.chats.map { it.dialog.peer }.filter { userId.isEmpty() || it == userId }
@@ -90,6 +112,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
             EVENT_TYPE_DELIVERED_MOVED -> DeliveredMoved.parseFrom(event.body).let {
                 if (it.userId != client.userId) update(chat) { peerDelivered = maxOf(peerDelivered, it.seq) }
             }
+            EVENT_TYPE_REACTION_COUNTS_CHANGED -> if (chat != null) updateCounts(chat, ReactionCountsChanged.parseFrom(event.body))
             else -> {}
         }
         client.emit(KithEvent(chatId, event))
@@ -130,7 +153,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
     }
 
     private suspend fun fetchPage() {
-        val request = SyncRequest.newBuilder().setToken(cache.position.syncToken).setPeople(true).setEvents(Cache.MAX_MESSAGES)
+        val request = SyncRequest.newBuilder().setToken(cache.position.syncToken).setPeople(true).setEvents(EVENTS_PER_CHAT)
         cache.applySync(client.connection.call(Api.Dialogs.sync(), request.build()), client.userId)
     }
 
@@ -142,6 +165,38 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
             val request = GetPeopleRequest.newBuilder().addAllUserIds(batch.map { it.dialog.peer }.distinct()).build()
             client.connection.call(Api.People.get(), request).peopleList.forEach(::updatePeer)
         }
+    }
+
+    private suspend fun reportDeliveries() {
+        val backoff = Backoff(client.options)
+        client.awaitOnline()
+        while (true) {
+            try {
+                for (chat in cache.chats.toList()) reportDelivery(chat)
+                backoff.reset()
+                deliveries.receive()
+            } catch (_: KithError) {
+                backoff.pause()
+            }
+        }
+    }
+
+    private suspend fun reportDelivery(chat: CachedChat) {
+        val seq = chat.unreportedDelivery() ?: return
+        try {
+            client.connection.call(Api.Receipts.markDelivered(), MarkDeliveredRequest.newBuilder().setConversationId(chat.id).setSeq(seq).build())
+        } catch (e: KithError) {
+            if (e.retryable) throw e
+        }
+        chat.updateState { delivered = maxOf(delivered, seq) }
+        cache.changed(chat)
+        delay(MIN_INTERVAL)
+    }
+
+    private fun updateCounts(chat: CachedChat, signal: ReactionCountsChanged) {
+        if (signal.seq in client.outbox.pendingReactions(chat.id)) return // The counts may already include the user's.
+        chat.log.reactions.setCounts(signal.seq, signal.countsList)
+        cache.changed(chat)
     }
 
     fun updatePeer(card: PersonItem) {
@@ -173,6 +228,9 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
 
         /** Large chats deliver no events while their timelines are closed. */
         val POLL_INTERVAL = 60.seconds
+
+        /** Limits the missed events that a sync fetches for each chat. A timeline loads earlier messages on demand. */
+        const val EVENTS_PER_CHAT = 50
 
         /** Limits the events kept during one sync. The next sync fetches the rest. */
         const val MAX_RECEIVED = 10_000

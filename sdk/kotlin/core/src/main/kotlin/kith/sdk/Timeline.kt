@@ -4,7 +4,10 @@ import java.io.Closeable
 import kith.api.v1.Api
 import kith.api.v1.Event
 import kith.api.v1.HistoryRequest
+import kith.api.v1.ListReactionsRequest
 import kith.api.v1.MarkReadRequest
+import kith.api.v1.MessageReactions
+import kotlin.time.Duration.Companion.milliseconds
 import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.delay
@@ -20,6 +23,8 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     private val typingState = MutableStateFlow(emptySet<String>())
     private val typingTimers = HashMap<String, Job>()
     private var filling: Job? = null
+    private var refreshing: Job? = null
+    private var reactionsPerRequest = PAGE_SIZE
     private val log get() = client.cache[chatId]?.log
 
     /** The sent messages, oldest first and without gaps, followed by the pending and failed ones. */
@@ -33,7 +38,10 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
 
     /** Adds a page of older messages, if there are any. It throws `offline` without a connection. */
     suspend fun loadOlder(): Unit = client.perform {
-        while (log?.hasOlder == true && loadPage() == 0) continue // A page can consist of deleted messages.
+        while (log?.hasOlder == true) {
+            val added = client.lifecycle.withConnection { loadPage() }
+            if (added > 0) break // A page can consist of deleted messages.
+        }
     }
 
     /** Marks the timeline's messages as read. The unread count changes at once, and the outbox tells the server. */
@@ -52,14 +60,22 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     override fun close() {
         client.scope.launch {
             filling?.cancel()
+            refreshing?.cancel()
             client.timelines.remove(this@Timeline)
         }
     }
 
     internal fun publish() {
-        messagesState.value = client.outbox.withPending(chatId, log)
+        val chat = client.cache[chatId]
+        val reactions = client.outbox.pendingReactions(chatId)
+        messagesState.value = client.outbox.withPending(chatId, log).map {
+            val message = chat?.withReceipt(it) ?: it
+            val mine = it.seq?.let(reactions::get)
+            if (mine == null) message else message.copy(reactions = message.reactions.withMine(mine, client.userId))
+        }
         hasOlderState.value = log?.hasOlder ?: false
         if (isShort() && filling?.isActive != true) filling = client.scope.launch { fill() }
+        if (refreshing?.isActive != true && staleReactions().isNotEmpty()) refreshing = client.scope.launch { refreshReactions() }
     }
 
     internal fun setTyping(userId: String, active: Boolean) {
@@ -92,9 +108,35 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     private suspend fun loadPage(): Int {
         val chat = client.cache[chatId] ?: return 0
         val request = HistoryRequest.newBuilder().setConversationId(chatId).setLimit(PAGE_SIZE)
-        val added = chat.log.loadOlder { client.call(Api.Messages.history(), request.setBefore(it).build()) }
+        val added = chat.log.loadOlder { client.callWithRetries(Api.Messages.history(), request.setBefore(it).build()) }
         client.cache.changed(chat)
         return added
+    }
+
+    private fun staleReactions() = client.cache[chatId]?.takeUnless { it.dialog.info.encrypted }?.log?.reactions?.staleSeqs().orEmpty()
+
+    private suspend fun refreshReactions() {
+        val backoff = Backoff(client.options)
+        while (true) {
+            client.awaitOnline()
+            val chat = client.cache[chatId] ?: return
+            val seqs = staleReactions().take(reactionsPerRequest).ifEmpty { return }
+            try {
+                chat.log.reactions.load(seqs) { fetchReactions(seqs) }
+                client.cache.changed(chat)
+                backoff.reset()
+                delay(REACTIONS_INTERVAL)
+            } catch (e: KithError) {
+                if (!e.retryable) reactionsPerRequest = maxOf(1, seqs.size / 2) // The tenant's `history_page` may be smaller.
+                backoff.pause()
+            }
+        }
+    }
+
+    private suspend fun fetchReactions(seqs: List<Long>): List<MessageReactions> = try {
+        client.connection.call(Api.Reactions.list(), ListReactionsRequest.newBuilder().setConversationId(chatId).addAllSeqs(seqs).build()).messagesList
+    } catch (e: KithError) {
+        if (e.code in NO_ACCESS) emptyList() else throw e
     }
 
     companion object {
@@ -102,6 +144,9 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
         const val MAX_MESSAGES = 5000
         private const val PAGE_SIZE = 50
         private val TYPING_TTL = 6.seconds
+
+        /** Keeps other users' reactions from using more than a tenth of the default rate limit. */
+        private val REACTIONS_INTERVAL = 500.milliseconds
     }
 }
 

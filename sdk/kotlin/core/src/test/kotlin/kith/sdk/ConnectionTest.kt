@@ -11,23 +11,35 @@ import okio.ByteString.Companion.encodeUtf8
 
 class ConnectionTest {
     @Test(timeout = 120_000)
-    fun callDuringClosingHandshakeKeepsDisconnectCode() = runBlocking {
+    fun callWhileServerClosesKeepsDisconnectCode() = runBlocking {
         ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")).use { server ->
             val tokens = TokenSource(null) {}.apply { set("x.${"""{"sub":"ann"}""".encodeUtf8().base64Url()}.x") }
-            val connection = Connection("ws://127.0.0.1:${server.localPort}", tokens, this, KithOptions(), IgnoringListener)
-            val ending = async { connection.run() }
+            val connection = Connection(Http("http://127.0.0.1:${server.localPort}"), tokens, this, KithOptions(), IgnoringListener)
+            connection.start()
             fun call(bytes: Int) = launch { assertFailsWith<KithError> { connection.rpc("A.B", ByteArray(bytes)) } }
 
             withContext(Dispatchers.IO) { server.accept().apply { acceptClient() } }.use { socket ->
                 suspend fun read() = withContext(Dispatchers.IO) { socket.inputStream.read(ByteArray(4096)) }
                 connection.awaitConnected()
-                call(12 shl 20) // The client's close frame waits behind this request, which prolongs the handshake.
+                call(12 shl 20) // The client is still writing this request when the server closes.
                 repeat(10) { read() }
                 socket.outputStream.write(CLOSE_SIGNED_OUT)
                 while (read() >= 0) call(0)
             }
-            assertEquals(Connection.Ending.REVOKED, withTimeoutOrNull(30_000) { ending.await() })
+            assertEquals(Connection.Ending.REVOKED, withTimeoutOrNull(30_000) { connection.ending.await() })
         }
+    }
+
+    @Test
+    fun stallLimitDoublesUntilItsMethodIsAnswered() {
+        val limits = StallLimits()
+        for (seconds in listOf(10L, 20L, 40L, 80L, 80L)) {
+            assertEquals(seconds, limits["Messages.History"].inWholeSeconds)
+            limits.raise("Messages.History")
+            limits.reset("Dialogs.Sync")
+        }
+        limits.reset("Messages.History")
+        assertEquals(10, limits["Messages.History"].inWholeSeconds)
     }
 
     /** Answers the WebSocket upgrade (RFC 6455, section 4.2.2) and the connect command. */
@@ -43,7 +55,9 @@ class ConnectionTest {
     private object IgnoringListener : Connection.Listener {
         override fun onConnected() {}
         override fun onDisconnected() {}
-        override fun onChannelsChanged() {}
+        override fun onHeartbeat() {}
+        override fun onSubscribed(channel: String) {}
+        override fun onUnsubscribed() {}
         override fun onEvent(channel: String, event: Event) {}
         override fun onSignal(event: Event) {}
     }

@@ -3,6 +3,7 @@ package kith.sdk
 import java.io.File
 import kith.api.v1.*
 import kith.sdk.place.*
+import kith.sdk.stored.StoredChat
 import kotlin.random.Random
 import kotlin.test.*
 import kotlinx.coroutines.*
@@ -100,6 +101,50 @@ class KithClientTest {
         val client = KithClient.open(server.url, MemoryStorage(), getToken = { token.also { delay(8500) } }) // TOKEN_WAIT + CONNECT_WAIT is 8 s.
         client.createGroup()
         client.close()
+    }
+
+    @Test
+    fun messageQueuedBeforeFirstTokenWaitsForExpectedUser() = runBlocking {
+        var chat = 0L
+        test("hal") { chat = it.createGroup() }
+        val storage = MemoryStorage()
+        val offline = KithClient.open(server.url, storage, getToken = { awaitCancellation() }, userId = "hal")
+        offline.send(chat, "Hello")
+        offline.close()
+        test("ivy", storage) { assertEquals(emptyList(), it.outbox.items.value) }
+        test("hal", storage) { client -> client.chats.first { it.single().lastMessage?.text == "Hello" } }
+    }
+
+    @Test
+    fun chatStoredByEarlierVersionOpensAndLoadsReactions() {
+        val storage = MemoryStorage()
+        var chat = 0L
+        test("jon", storage) { client ->
+            chat = client.createGroup()
+            client.send(chat, "Hello")
+            client.outbox.flush()
+            client.react(chat, client.chats.value.single().lastMessage!!.seq!!, listOf("👍"))
+            client.outbox.flush()
+            client.chats.first { it.single().dialog.state.run { head > last.seq } }
+        }
+        val (key, record) = storage.read(Keys.CHAT).entries.single()
+        val earlier = SyncResponse.newBuilder().addDialogs(StoredChat.parser().parseRecord(record)!!.synced).build()
+        storage.write(mapOf(key to earlier.toRecord()))
+        test("jon", storage) { client ->
+            assertEquals(1, client.perform { client.cache[chat]!!.log.messages.size })
+            client.timeline(chat).messages.first { it.firstOrNull()?.reactions == listOf(Reaction("👍", 1, true, listOf("jon"))) }
+        }
+    }
+
+    @Test
+    fun flushConnectsInBackground() = test("kim") { client ->
+        val chat = client.createGroup()
+        client.setForeground(false)
+        client.status.first { it == Status.CONNECTING }
+        client.sendFile(chat, File(server.dir, "report").apply { writeText("report") }, caption = "Done")
+        client.outbox.flush()
+        assertEquals("Done", client.chats.value.single().lastMessage?.text)
+        client.status.first { it == Status.CONNECTING }
     }
 
     private suspend fun KithClient.createGroup(encrypted: Boolean = false): Long {

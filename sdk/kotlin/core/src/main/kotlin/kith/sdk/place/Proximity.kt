@@ -217,7 +217,7 @@ class Proximity private constructor(private val client: KithClient) {
                 withTimeoutOrNull(SYNC_INTERVAL) { wakeUp.receive() }
                 save(state.withoutExpired(now))
                 try {
-                    if (client.status.value == Status.ONLINE) sync()
+                    if (client.status.value == Status.ONLINE && !client.lifecycle.isOnDemand) sync()
                 } catch (e: KithError) {
                     if (!e.retryable) client.options.report(e)
                 }
