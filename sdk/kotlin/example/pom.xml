@@ -7,9 +7,10 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
+    <kith.version>0.1.0</kith.version>
   </properties>
 
-  <!-- Created by sdk/kotlin/pack. -->
+  <!-- Unpacked from kith_VERSION_sdk_kotlin.tar.gz. -->
   <repositories>
     <repository>
       <id>kith</id>
@@ -19,9 +20,9 @@
 
   <dependencies>
     <dependency>
-      <groupId>kith</groupId>
+      <groupId>example.kith</groupId>
       <artifactId>kith-sdk</artifactId>
-      <version>0.1.0</version>
+      <version>${kith.version}</version>
     </dependency>
     <dependency>
       <groupId>org.xerial</groupId>
