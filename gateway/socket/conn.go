@@ -317,7 +317,7 @@ func (c *conn) next(b []byte, limit, most int) (m wire.Message, n int, err error
 // A small message can decompress to a thousand times its size. Beyond an ordinary ratio, decompression therefore counts
 // toward the ping rate limit, which allows 640 KiB per second.
 const (
-	freeCompressionRatio = 16
+	freeCompressionRatio = 4
 	inflatedBytesPerPing = 64 << 10
 )
 
@@ -327,8 +327,8 @@ func (c *conn) nextInflated(b []byte, limit, most int) (m wire.Message, n int, e
 	if !m.Compressed || c.phase != phaseOpen {
 		return m, n, err
 	}
-	plain, size, err := c.loop.inflater.Inflate(m, limit, most)
-	excess := size - freeCompressionRatio*len(m.Data)
+	plain, cost, err := c.loop.inflater.Inflate(m, limit, most)
+	excess := cost - freeCompressionRatio*len(m.Data)
 	if excess > 0 && !c.allow(pingInterval*time.Duration(excess)/inflatedBytesPerPing) {
 		c.session.Disconnect(session.TooManyRequests)
 		c.abort()

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	"io"
 	"strings"
@@ -74,6 +75,22 @@ func TestCompress_SizeDoesNotRevealSecret(t *testing.T) {
 			if got := len(compressedFrame(t, d, syncPageWith(t, secret, guess))); got != want {
 				t.Errorf("%v: %d bytes with the guess %q, and %d with unrelated text", d, got, guess, want)
 			}
+		}
+	}
+}
+
+func TestInflate_StopsAtTooManyBlocks(t *testing.T) {
+	var data bytes.Buffer
+	w, _ := flate.NewWriter(&data, flate.BestSpeed) // The level is valid, and writes to a buffer cannot fail.
+	for range 10 * maxBlocks {
+		_, _ = w.Write([]byte("a"))
+		_ = w.Flush()
+	}
+	var inflater Inflater
+	for range 2 { // The second message reuses the reader.
+		_, cost, err := inflater.Inflate(Message{Op: Text, Data: data.Bytes()[:data.Len()-4]}, MaxMessageBytes, MaxMessageBytes)
+		if e, ok := err.(*Error); !ok || !e.TooLarge || cost < maxBlocks*blockCost/2 || cost > 2*maxBlocks*blockCost {
+			t.Errorf("Inflate returned the cost %d and the error %v", cost, err)
 		}
 	}
 }

@@ -2,14 +2,23 @@ package wire
 
 import (
 	"bytes"
-	"compress/flate"
 	"io"
 	"strings"
+
+	"github.com/klauspost/compress/flate"
 )
 
 // maxCompressedBytes limits a client's message before decompression. It exceeds MaxMessageBytes, because an oversized
 // message must be decompressed to find the commands that need an error reply.
 const maxCompressedBytes = 256 << 10
+
+// Even an empty DEFLATE block takes as long to decode as a kilobyte of data.
+const (
+	blockCost  = 1 << 10
+	freeBlocks = 4 // an ordinary message and deflateTail
+	// maxBlocks lets zlib send MaxMessageBytes at its lowest memory level, with 127 bytes in each block.
+	maxBlocks = 600
+)
 
 // deflateTail completes the empty block at the end of a message (RFC 7692 §7.2.2), and adds an empty final block.
 const deflateTail = "\x00\x00\xff\xff\x01\x00\x00\xff\xff"
@@ -19,11 +28,12 @@ const deflateTail = "\x00\x00\xff\xff\x01\x00\x00\xff\xff"
 type Inflater struct {
 	in, out bytes.Buffer
 	reader  io.Reader
+	blocks  int
 }
 
 // Inflate decompresses m. The result is valid until the next call. The limits and errors are those of Decoder.Next.
-// size is the number of decompressed bytes, even after an error, and never exceeds most+1.
-func (f *Inflater) Inflate(m Message, limit, most int) (plain Message, size int, err error) {
+// cost is the work that was done, even after an error, as a number of decompressed bytes.
+func (f *Inflater) Inflate(m Message, limit, most int) (plain Message, cost int, err error) {
 	f.in.Reset()
 	f.in.Write(m.Data)
 	f.in.WriteString(deflateTail)
@@ -32,22 +42,38 @@ func (f *Inflater) Inflate(m Message, limit, most int) (plain Message, size int,
 	} else if err := f.reader.(flate.Resetter).Reset(&f.in, nil); err != nil {
 		return Message{}, 0, err
 	}
+	f.blocks = 0
+	setOption(f.reader, flate.WithEobCallback(f.countBlock))
 	f.out.Reset()
 	_, err = f.out.ReadFrom(io.LimitReader(f.reader, int64(most)+1))
-	size = f.out.Len()
+	size := f.out.Len()
+	cost = size + max(0, f.blocks-freeBlocks)*blockCost
 	switch {
+	case f.blocks > maxBlocks:
+		return Message{}, cost, tooLarge("the compressed data has too many blocks")
 	case err != nil:
-		return Message{}, size, protocolError("the compressed data is invalid")
+		return Message{}, cost, protocolError("the compressed data is invalid")
 	case size > most:
-		return Message{}, size, tooLarge("a message must be at most %d bytes", most)
+		return Message{}, cost, tooLarge("a message must be at most %d bytes", most)
 	case size > limit:
 		s := newSkipper(m.Op)
 		s.ids.read(f.out.Bytes())
-		return Message{}, size, s.end(limit)
+		return Message{}, cost, s.end(limit)
 	}
 	plain, err = whole(Message{Op: m.Op, Data: f.out.Bytes()})
-	return plain, size, err
+	return plain, cost, err
 }
+
+// countBlock ends the input once the message has too many blocks.
+func (f *Inflater) countBlock(flate.InflateCheckpoint) {
+	f.blocks++
+	if f.blocks > maxBlocks {
+		f.in.Reset()
+	}
+}
+
+// setOption applies an option to an existing reader. Reset clears the options, and a new reader would allocate 40 KB.
+func setOption[Reader any](reader io.Reader, option func(Reader)) { option(reader.(Reader)) }
 
 // deflateResponse accepts permessage-deflate. Without context takeover, an idle connection needs no compression state.
 const deflateResponse = "permessage-deflate; server_no_context_takeover; client_no_context_takeover"
