@@ -8,6 +8,7 @@ import { assetFileNames, buildDirectory, chunkFileNames, hashBuild } from './fil
 /** The server that `npm run dev` proxies API requests to. */
 const server = process.env.KITH ?? 'http://127.0.0.1:8000';
 
+const sdkPackage = '@kith/sdk';
 const sdk = fileURLToPath(new URL('../sdk/typescript/src', import.meta.url));
 
 /** Blocks rendering until the script has applied the theme, to avoid a flash of the wrong background color. */
@@ -43,8 +44,8 @@ export default defineConfig({
   ],
   resolve: {
     alias: [
-      { find: /^@kith\/sdk$/, replacement: `${sdk}/index.ts` },
-      { find: /^@kith\/sdk\/(.*)/, replacement: `${sdk}/$1.ts` },
+      { find: new RegExp(`^${sdkPackage}$`), replacement: `${sdk}/index.ts` },
+      { find: new RegExp(`^${sdkPackage}/(.*)`), replacement: `${sdk}/$1.ts` },
     ],
   },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
