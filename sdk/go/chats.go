@@ -83,10 +83,10 @@ func displayName(p *api.PersonItem) string {
 
 // chatChanged applies the cache limit to a chat, notifies its watchers and schedules a save. c.mu must be held.
 func (c *Client) chatChanged(id uint64) {
+	c.matchSent(id)
 	limit := maxCachedMessages
 	if v := c.views[id]; v != nil {
 		limit = maxOpenMessages
-		c.matchSent(id, v)
 		v.changed.notify()
 		c.needReactions.fire()
 	}
@@ -101,8 +101,8 @@ func (c *Client) chatChanged(id uint64) {
 func (c *Client) dropChat(id uint64) {
 	delete(c.chats, id)
 	delete(c.announced, id)
+	delete(c.acknowledged, id)
 	if v := c.views[id]; v != nil {
-		v.acknowledged = nil
 		clear(v.ids)
 	}
 	c.chatChanged(id)
@@ -159,6 +159,7 @@ type chat struct {
 	dialog     *api.DialogItem // shared with callers, so it is replaced, never modified
 	peerName   string
 	unsentRead uint64    // a read marker that the server does not have yet, or 0
+	lastSynced uint64    // the seq of the last message that an incremental sync returned
 	typedAt    time.Time // when the last typing signal was sent
 }
 

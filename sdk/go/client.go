@@ -40,7 +40,7 @@ type Options struct {
 
 	// Token is a fixed token. When it expires, the status becomes [SignedOut].
 	Token string
-	// GetToken returns a new token from your backend. It is retried if it fails. To stop the client instead,
+	// GetToken returns a new token from your backend. It is retried if it fails or takes 10 s. To stop the client instead,
 	// return an [*Error] with [CodeUnauthorized].
 	GetToken func(context.Context) (string, error)
 	// Auth provides tokens from Kith's built-in sign-in.
@@ -92,8 +92,8 @@ type Client struct {
 	store   store
 	revoked atomic.Pointer[revocation]
 
-	needSync, needSend, needSave, needHistory, needSubscribe        trigger
-	needConnect, needPause, needReport, needReactions, needDelivery trigger
+	needSync, needSend, needSave, needHistory, needSubscribe, needProbe trigger
+	needConnect, needPause, needReport, needReactions, needDelivery     trigger
 
 	mu         sync.Mutex // guards the fields below, and everything that they point to
 	status     Status
@@ -114,6 +114,10 @@ type Client struct {
 	duringSync []Event // live events, which may be newer than the running sync's responses
 	unsaved    changes
 	lifecycle
+
+	acknowledged map[uint64][]*queued // by chat, the sent messages that the log does not have yet
+	unencrypted  map[uint64]bool      // the chats that this connection has checked before its first sync
+	incremental  bool                 // whether the current sync is known to have started from a complete cache
 
 	statusChanged, chatsChanged, outboxChanged notifier
 }
@@ -197,8 +201,10 @@ func newClient(opts Options) *Client {
 		lifecycle: lifecycle{stallLimit: minStallLimit, cancelAttempt: func() {}},
 		chats:     map[uint64]*chat{}, views: map[uint64]*view{}, announced: map[uint64][]uint64{},
 		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
+		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.transfers, c.cancelTransfers = context.WithCancel(c.ctx)
 	return c
 }
 

@@ -104,6 +104,7 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 		c.conn = conn
 		c.connErr = nil
 		c.disconnect = cancel
+		clear(c.unencrypted)
 		c.setStatus(Syncing)
 	} else {
 		cancel()
@@ -112,12 +113,16 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 
 	s := &session{c, conn, map[string]bool{}, historyPage}
 	var workers sync.WaitGroup // All exit when ctx is canceled.
-	workers.Go(func() { c.work(ctx, c.needSync, syncPause, c.sync) })
+	workers.Go(func() {
+		c.awaitOutbox(ctx)
+		c.work(ctx, c.needSync, syncPause, c.sync)
+	})
 	workers.Go(func() { c.work(ctx, c.needHistory, 0, c.fillTimelines) })
 	workers.Go(func() { c.work(ctx, c.needSubscribe, 0, s.updateSubscriptions) })
 	workers.Go(func() { c.work(ctx, c.needReport, 0, c.reportVisibility) })
 	workers.Go(func() { c.work(ctx, c.needReactions, reactionsPause, s.refreshReactions) })
 	workers.Go(func() { c.work(ctx, c.needDelivery, deliveryPause, c.reportDeliveries) })
+	workers.Go(func() { s.sendProbes(ctx) })
 	workers.Go(func() { s.detectStall(ctx) })
 	workers.Go(func() { c.sendOutbox(ctx) })
 	workers.Go(func() { s.refreshTokens(ctx, token) })
@@ -149,7 +154,11 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 const maxRecoveredChannels = 500
 
 func (c *Client) dial(ctx context.Context, token string, known map[string]transport.Position) (*transport.Conn, error) {
-	stall := time.AfterFunc(c.currentStallLimit(), c.onStall) // It cancels ctx.
+	stall := time.AfterFunc(minStallLimit, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.onStall(minStallLimit) // It cancels ctx.
+	})
 	defer stall.Stop()
 	return transport.Dial(ctx, transport.Config{
 		URL:   "ws" + c.opts.URL[len("http"):] + "/connection/websocket",

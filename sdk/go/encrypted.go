@@ -20,12 +20,17 @@ func (c *Client) refusePlaintext(ctx context.Context, method api.MethodInfo, req
 		return nil
 	}
 	encrypted, known := c.isEncrypted(chatOf(req))
-	if !known && !method.Query { // A new chat can be used before it appears in the chat list.
+	if !encrypted && !known && !method.Query { // A chat can be used before this connection has synced it.
 		_, err := Call(ctx, c, api.EncryptionRoster, &api.RosterRequest{ConversationId: chatOf(req)})
 		if err != nil && toError(err).Reason != "chat_not_encrypted" && !hasCode(err, CodeNotFound) && !hasCode(err, CodeDenied) {
 			return err
 		}
 		encrypted = err == nil
+		c.mu.Lock()
+		if c.status == Syncing {
+			c.unencrypted[chatOf(req)] = !encrypted
+		}
+		c.mu.Unlock()
 	}
 	if encrypted {
 		return encryptionRequired()
@@ -45,9 +50,9 @@ func (c *Client) isEncrypted(chatID uint64) (encrypted, known bool) {
 	defer c.mu.Unlock()
 	ch := c.chats[chatID]
 	if ch == nil || ch.dialog.Info == nil {
-		return false, false
+		return false, c.status == Syncing && c.unencrypted[chatID]
 	}
-	return ch.dialog.Info.Encrypted, true
+	return ch.dialog.Info.Encrypted, c.status != Syncing || c.unencrypted[chatID]
 }
 
 func encryptionRequired() *Error {

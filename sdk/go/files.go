@@ -163,7 +163,7 @@ func (c *Client) upload(ctx context.Context, u *upload, created func() error) er
 }
 
 // transfer repeats attempt while it fails with retryable errors and *offset grows. An attempt is canceled if it writes
-// nothing to progress for stallTimeout.
+// nothing to progress for stallTimeout, or if the socket stalls.
 func (c *Client) transfer(ctx context.Context, offset *int64, attempt func(ctx context.Context, h transport.HTTP, progress io.Writer) error) error {
 	for failures, reached := 0, int64(0); ; c.backOff(ctx, &failures) {
 		if err := cmp.Or(ctx.Err(), c.stoppedError()); err != nil {
@@ -172,11 +172,18 @@ func (c *Client) transfer(ctx context.Context, offset *int64, attempt func(ctx c
 		err := c.withHTTP(ctx, func(h transport.HTTP) error {
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
-			defer context.AfterFunc(c.ctx, cancel)()
+			c.mu.Lock()
+			transfers := c.transfers
+			c.mu.Unlock()
+			defer context.AfterFunc(transfers, cancel)()
+			idle := time.NewTicker(probeDelay)
+			defer idle.Stop()
+			go c.requestProbes(ctx, idle.C)
 			stall := time.AfterFunc(stallTimeout, cancel)
 			defer stall.Stop()
 			return attempt(ctx, h, writerFunc(func(p []byte) (int, error) {
 				stall.Reset(stallTimeout)
+				idle.Reset(probeDelay)
 				return len(p), nil
 			}))
 		})
@@ -186,6 +193,17 @@ func (c *Client) transfer(ctx context.Context, offset *int64, attempt func(ctx c
 		}
 		if !isRetryable(err) || failures == maxTransferFailures {
 			return err
+		}
+	}
+}
+
+// requestProbes requests a probe at each tick until ctx is done.
+func (c *Client) requestProbes(ctx context.Context, ticks <-chan time.Time) {
+	for ctx.Err() == nil {
+		select {
+		case <-ticks:
+			c.needProbe.fire()
+		case <-ctx.Done():
 		}
 	}
 }

@@ -13,7 +13,12 @@ const (
 	// flushTimeout limits how long a client in the background stays connected to send.
 	flushTimeout      = 5 * time.Second
 	flushPollInterval = 50 * time.Millisecond
-	// probeTimeout is how long a connection has to respond when the app returns to the foreground.
+	// flushStallLimit leaves a flush enough time to replace a dead connection.
+	flushStallLimit = 2 * time.Second
+	// A transfer without progress for probeDelay causes a request on the socket, at most once per probeInterval.
+	probeDelay    = time.Second
+	probeInterval = 3 * time.Second
+	// probeTimeout is how long a connection can be silent when the app returns to the foreground.
 	probeTimeout = 800 * time.Millisecond
 	// minHeartbeatGap is the minimum time between heartbeats. With a ping every 25 s, they are at most 45 s apart.
 	minHeartbeatGap = 20 * time.Second
@@ -40,6 +45,10 @@ type lifecycle struct {
 	appCalls      int // the app's running calls, which keep the connection open
 	stallLimit    time.Duration
 	cancelAttempt func() // ends the current connection, connection attempt or backoff
+
+	flushConn       *transport.Conn // the connection that was open when the app went to the background
+	transfers       context.Context // canceled to restart the running uploads and downloads
+	cancelTransfers func()
 }
 
 // ownTraffic is a context key that distinguishes the SDK's requests from the app's.
@@ -50,6 +59,9 @@ type ownTraffic struct{}
 func (c *Client) Reconnect() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if !c.paused {
+		c.restartTransfers()
+	}
 	c.dropConnections()
 }
 
@@ -70,6 +82,7 @@ func (c *Client) SetForeground(visible bool) {
 	c.unreported = true
 	if !visible {
 		c.visibility = background
+		c.flushConn = c.conn
 		c.needReport.fire()
 		c.startFlush()
 		return
@@ -87,10 +100,18 @@ func (c *Client) SetForeground(visible bool) {
 	c.needConnect.fire()
 }
 
-// probe replaces conn unless it responds quickly. It may have died while the process was suspended.
+// probe replaces conn unless it receives data quickly. It may have died while the process was suspended.
 func (c *Client) probe(conn *transport.Conn) {
-	ctx, cancel := context.WithTimeout(c.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(c.ctx, callTimeout)
 	defer cancel()
+	c.workers.Go(func() {
+		for conn.Silence() < probeTimeout {
+			if !sleep(ctx, probeTimeout-conn.Silence()) {
+				return
+			}
+		}
+		cancel()
+	})
 	err := conn.Call(ctx, api.PushSetForeground.Name, &api.SetForegroundRequest{Foreground: true}, &api.SetForegroundResponse{})
 	_, rejected := errors.AsType[*transport.Error](err)
 	c.mu.Lock()
@@ -178,18 +199,38 @@ func (s *session) detectStall(ctx context.Context) {
 	// The limit can fall to its minimum at any time.
 	for sleep(ctx, min(minStallLimit, s.currentStallLimit()-s.conn.Silence())) {
 		if s.conn.Silence() >= s.currentStallLimit() {
-			s.onStall()
+			s.mu.Lock()
+			s.onStall(s.stallLimit)
+			s.stallLimit = min(2*s.stallLimit, maxStallLimit)
+			s.mu.Unlock()
 			return
 		}
 	}
 }
 
-func (c *Client) onStall() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.connErr = newError(CodeOffline, "the server did not respond for %v", c.stallLimit)
-	c.stallLimit = min(2*c.stallLimit, maxStallLimit)
+// sendProbes makes small requests while a transfer is stuck, so that detectStall notices a dead network.
+func (s *session) sendProbes(ctx context.Context) {
+	for ctx.Err() == nil {
+		select {
+		case <-s.needProbe:
+			_, _ = s.conn.RPC(ctx, api.MessagesLimits.Name, nil) // Only silence matters.
+			sleep(ctx, probeInterval)
+		case <-ctx.Done():
+		}
+	}
+}
+
+// onStall replaces all connections. c.mu must be held.
+func (c *Client) onStall(silence time.Duration) {
+	c.connErr = newError(CodeOffline, "the server did not respond for %v", silence)
 	c.dropConnections()
+	c.restartTransfers()
+}
+
+// restartTransfers makes the running uploads and downloads resume on new connections. c.mu must be held.
+func (c *Client) restartTransfers() {
+	c.cancelTransfers()
+	c.transfers, c.cancelTransfers = context.WithCancel(c.ctx)
 }
 
 // onResponse resets the stall limit, unless a large outbox item may still need the extra time.
@@ -234,6 +275,9 @@ func (c *Client) pauseIfFlushed(context.Context) error {
 	defer c.mu.Unlock()
 	if !c.shouldPause() || c.paused {
 		return nil
+	}
+	if c.conn != nil && c.conn == c.flushConn && c.appCalls == 0 && c.conn.Silence() >= flushStallLimit {
+		c.onStall(flushStallLimit)
 	}
 	busy := c.hasPendingItems() || c.hasUnsentReads() || c.unreported && c.conn != nil
 	if c.appCalls > 0 || busy && time.Now().Before(c.flushDeadline) {

@@ -2,6 +2,7 @@ package kith
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,10 +17,11 @@ const (
 	retryWindow = 23 * time.Hour
 	// maxSendingChats limits the chats that send at the same time.
 	maxSendingChats = 16
+	// outboxWait limits how long a connection's first sync waits for the outbox.
+	outboxWait = 3 * time.Second
 )
 
-// sendOutbox sends each chat's first pending item until ctx is done. It starts after the first sync, which tells it
-// where each log ends and which chats are encrypted.
+// sendOutbox sends each chat's first pending item until ctx is done.
 func (c *Client) sendOutbox(ctx context.Context) {
 	var senders sync.WaitGroup
 	defer senders.Wait()
@@ -29,7 +31,7 @@ func (c *Client) sendOutbox(ctx context.Context) {
 		defer c.mu.Unlock()
 		for _, q := range c.outbox {
 			chatID := chatOf(q.request)
-			if ctx.Err() != nil || c.status != Online || q.Error != nil || busy[chatID] || len(busy) == maxSendingChats {
+			if ctx.Err() != nil || q.Error != nil || busy[chatID] || len(busy) == maxSendingChats {
 				continue
 			}
 			busy[chatID] = true
@@ -43,6 +45,31 @@ func (c *Client) sendOutbox(ctx context.Context) {
 		}
 		return nil
 	})
+}
+
+// awaitOutbox waits until the server has answered the items that are pending now, except for uploads and the items
+// behind them. On a slow link, a sync's response would delay those answers.
+func (c *Client) awaitOutbox(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, outboxWait)
+	defer cancel()
+	awaited := map[string]bool{}
+	uploading := map[uint64]bool{}
+	c.mu.Lock()
+	for _, q := range c.outbox {
+		if q.Upload != nil && q.Error == nil {
+			uploading[chatOf(q.request)] = true
+		}
+		awaited[q.ID] = !uploading[chatOf(q.request)]
+	}
+	c.mu.Unlock()
+	pending := Observable[bool]{c, c.ctx, &c.outboxChanged, func() bool {
+		return slices.ContainsFunc(c.outbox, func(q *queued) bool { return awaited[q.ID] && q.Error == nil })
+	}}
+	for busy := range pending.Watch(ctx) {
+		if !busy {
+			return
+		}
+	}
 }
 
 // deliver sends an item until it succeeds, fails permanently or is discarded, or until ctx is done.
@@ -133,6 +160,10 @@ func (c *Client) finish(id string, seq uint64, err error) {
 	}
 	q = new(*q)
 	c.markUnsaved(outboxPrefix + id)
+	if q.Method.Name == api.ReactionsReact.Name && hasCode(err, CodeNotFound) { // The message was deleted.
+		c.setItem(id, nil)
+		return
+	}
 	if err != nil {
 		q.Error = toError(err)
 		c.setItem(id, q)
@@ -148,10 +179,9 @@ func (c *Client) finish(id string, seq uint64, err error) {
 	}
 	chatID := chatOf(q.request)
 	q.seq, c.lastSent[chatID] = seq, seq
-	if v := c.views[chatID]; v != nil {
-		v.acknowledged = append(v.acknowledged, q)
-		c.matchSent(chatID, v)
-	} else if ch := c.chats[chatID]; ch != nil && ch.dialog.GetInfo().GetLarge() {
+	c.acknowledged[chatID] = append(c.acknowledged[chatID], q)
+	c.matchSent(chatID)
+	if ch := c.chats[chatID]; ch != nil && c.views[chatID] == nil && ch.dialog.GetInfo().GetLarge() {
 		c.needSync.fire() // No event will arrive.
 	}
 }

@@ -23,7 +23,7 @@ type Reaction struct {
 
 // React replaces the user's reactions to a message, or removes them if there is no emoji. Like [Client.Send], it queues
 // the request and returns its ID. Timelines show the change at once. If the server rejects it, they revert, and the
-// [Outbox] has the failed item.
+// [Outbox] has the failed item, unless the message was deleted.
 func (c *Client) React(chatID, seq uint64, emoji ...string) (id string, err error) {
 	return Enqueue(c, api.ReactionsReact, &api.ReactRequest{ConversationId: chatID, Seq: seq, Emoji: emoji})
 }

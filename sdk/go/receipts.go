@@ -38,9 +38,13 @@ func (ch *chat) receiptOf(m *Message, me string) Receipt {
 }
 
 // unreportedDelivery returns the seq to report as delivered, or 0. This SDK cannot receive encrypted messages.
+// A full sync does not count, because it would take a request for each chat.
 func (ch *chat) unreportedDelivery() uint64 {
 	d := ch.dialog
-	seq := d.GetState().GetLast().GetSeq()
+	seq := ch.lastSynced
+	if len(ch.messages) > 0 {
+		seq = max(seq, ch.messages[len(ch.messages)-1].Seq)
+	}
 	if d.Peer == "" || isRequest(d) || d.GetInfo().GetEncrypted() || seq <= max(d.GetState().GetDelivered(), d.GetState().GetRead()) {
 		return 0
 	}

@@ -67,6 +67,9 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 	if page.Reset_ {
 		c.dropCache()
 	}
+	if !c.cursor.Partial {
+		c.incremental = c.cursor.Token != ""
+	}
 	names := map[string]string{}
 	for _, card := range page.People {
 		names[card.UserId] = displayName(card)
@@ -85,7 +88,6 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 	}
 	c.setStatus(Online)
 	c.hasSynced = true
-	c.needSend.fire()
 	c.needHistory.fire()
 	c.needSubscribe.fire()
 	c.needReactions.fire()
@@ -114,6 +116,9 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 		c.chats[id] = ch
 	}
 	ch.dialog = change.Dialog
+	if c.incremental {
+		ch.lastSynced = ch.dialog.GetState().GetLast().GetSeq()
+	}
 	if name, ok := names[titleUser(ch.dialog)]; ok {
 		ch.peerName = name
 	}

@@ -29,10 +29,9 @@ type Timeline struct {
 
 // view is the state shared by a chat's open timelines.
 type view struct {
-	timelines    int
-	ids          map[uint64]string    // by seq, the IDs that messages had while they were pending
-	acknowledged []*queued            // sent messages that the log does not have yet
-	typing       map[string]time.Time // by user, when their last signal arrived
+	timelines int
+	ids       map[uint64]string    // by seq, the IDs that messages had while they were pending
+	typing    map[string]time.Time // by user, when their last signal arrived
 
 	changed, typingChanged notifier
 }
@@ -115,7 +114,7 @@ func (t *Timeline) messages() []Message {
 	log := c.logOf(t.chatID)
 	var unsent []Message
 	echoes := map[uint64]string{}
-	for _, q := range slices.Concat(t.view.acknowledged, c.outbox) {
+	for _, q := range slices.Concat(c.acknowledged[t.chatID], c.outbox) {
 		req, ok := q.request.(*api.SendRequest)
 		if !ok || req.ConversationId != t.chatID {
 			continue
@@ -151,13 +150,21 @@ func (c *Client) logOf(chatID uint64) *messageLog {
 }
 
 // matchSent replaces acknowledged messages with their copies in the log. c.mu must be held.
-func (c *Client) matchSent(chatID uint64, v *view) {
+func (c *Client) matchSent(chatID uint64) {
 	log := c.logOf(chatID)
-	for len(v.acknowledged) > 0 && (v.acknowledged[0].seq <= log.through || len(v.acknowledged) > c.opts.MaxOutbox) {
-		v.ids[v.acknowledged[0].seq] = v.acknowledged[0].ID
-		v.acknowledged = v.acknowledged[1:]
+	v := c.views[chatID]
+	sent := c.acknowledged[chatID]
+	for len(sent) > 0 && (sent[0].seq <= log.through || len(sent) > c.opts.MaxOutbox) {
+		if v != nil {
+			v.ids[sent[0].seq] = sent[0].ID
+		}
+		sent = sent[1:]
 	}
-	if len(v.ids) > 2*maxOpenMessages {
+	c.acknowledged[chatID] = sent
+	if len(sent) == 0 || v == nil && c.chats[chatID] == nil {
+		delete(c.acknowledged, chatID)
+	}
+	if v != nil && len(v.ids) > 2*maxOpenMessages {
 		maps.DeleteFunc(v.ids, func(seq uint64, _ string) bool { return seq <= log.floor })
 	}
 }
@@ -205,6 +212,7 @@ func (c *Client) loadOlder(ctx context.Context, chatID uint64) error {
 		c.mu.Lock()
 		if c.logOf(chatID) == log && log.version == version {
 			log.prepend(chatID, page)
+			c.needDelivery.fire()
 			c.chatChanged(chatID)
 		}
 		loaded := log.floor < floor // Possibly by a concurrent call.

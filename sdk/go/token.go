@@ -79,7 +79,7 @@ func (c *Client) fetchToken(ctx context.Context) error {
 	if c.opts.GetToken == nil {
 		return &Error{Code: CodeUnauthorized, Reason: "token_expired", Message: "the token has expired, and GetToken is not set"}
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, minStallLimit)
 	defer cancel()
 	token, err := c.opts.GetToken(ctx)
 	if hasCode(err, CodeUnauthorized) {
