@@ -76,6 +76,7 @@ function storageFailed(cause: unknown): never {
 export class KithAuth implements Auth {
   readonly #options: AuthOptions;
   readonly #queue = serialQueue();
+  #refreshing?: AbortController;
 
   constructor(options: AuthOptions) {
     this.#options = options;
@@ -124,6 +125,11 @@ export class KithAuth implements Auth {
     return token;
   }
 
+  /** cancelRefresh fails a running refresh with `offline`. The next one repeats its request ID, so it is not a reuse. */
+  cancelRefresh(): void {
+    this.#refreshing?.abort();
+  }
+
   /** signOut deletes the stored tokens. Use KithClient.signOut to also tell the server and erase the chats. */
   signOut(): Promise<void> {
     return this.#exclusive(() => this.#saveTokens(undefined));
@@ -141,8 +147,10 @@ export class KithAuth implements Auth {
       requireSameSession(parseToken(current?.access_token ?? ''), parseToken(tokens.access_token ?? ''));
       await this.#saveTokens(tokens);
     };
+    this.#refreshing = new AbortController();
+    const options = { ...this.#options, signal: this.#refreshing.signal };
     try {
-      return await rotateToken(this.#options.url, { lock, load, save }, this.#options);
+      return await rotateToken(options.url, { lock, load, save }, options);
     } catch (error) {
       if ((error as KithError).code === 'unauthorized') await this.#saveTokens(undefined);
       throw error;

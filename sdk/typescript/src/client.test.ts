@@ -190,13 +190,42 @@ test('the stall timeout doubles up to its cap, and a response resets it', async 
 });
 
 test('a return to the foreground keeps a socket that answers', async () => {
-  const { kith, reply, sockets } = await open({ stayConnected: true });
+  const { kith, push, reply, sockets } = await open({ stayConnected: true });
   kith.setForeground(true);
   await reply('Messages.Limits', {});
   expect(sockets).toHaveLength(1);
   kith.setForeground(true);
-  await vi.advanceTimersByTimeAsync(1000);
+  await push(message(6, 'any data will do'));
+  await vi.advanceTimersByTimeAsync(4000);
+  expect(sockets).toHaveLength(1);
+  kith.setForeground(true);
+  await vi.advanceTimersByTimeAsync(900); // The fake server's round trip is 500 ms.
+  expect(sockets).toHaveLength(1);
+  await settle();
   expect(sockets).toHaveLength(2);
+});
+
+test('a flush replaces a silent socket, sends before it syncs, and lasts while it makes progress', async () => {
+  const { kith, reply, sent, sockets } = await open();
+  for (let i = 0; i < 10; i++) await kith.send(1, `${i}`);
+  kith.setForeground(false);
+  await vi.advanceTimersByTimeAsync(2500);
+  expect([sockets.length, sent()]).toEqual([2, ['Messages.Send']]);
+  for (let seq = 6; seq < 11; seq++) {
+    await vi.advanceTimersByTimeAsync(3400);
+    await reply('Messages.Send', { seq });
+  }
+  expect(kith.status.value).toBe('syncing');
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(kith.status.value).toBe('connecting');
+});
+
+test('a pending reaction merges with another spelling of its emoji', async () => {
+  const { kith, timeline, push, reply } = await open();
+  await push({ type: 'Reacted', seq: 6, by: 'bob', body: { seq: 5 } });
+  await reply('Reactions.List', { messages: [{ seq: 5, counts: [{ emoji: '\u2764\ufe0f', count: 1 }] }] });
+  await kith.react(1, 5, ['\u2764']);
+  expect(timeline.messages.value[0]!.reactions).toMatchObject([{ count: 2, mine: true }]);
 });
 
 test('an oversized call fails without being sent', async () => {

@@ -317,8 +317,8 @@ export class KithClient {
 
   /**
    * setForeground reports whether the app is on screen. While it is, the user's devices get no message pushes.
-   * In the background, the client sends for up to 5 seconds and then disconnects, unless `stayConnected` is set.
-   * It connects again briefly if the app sends a message or makes a call.
+   * In the background, the client sends what is queued and then disconnects, unless `stayConnected` is set. It gives up
+   * after 5 seconds without progress, or 25 seconds in total. It connects again briefly if the app sends or calls.
    */
   setForeground(foreground: boolean): void {
     this.#lifecycle.setForeground(foreground);
@@ -326,11 +326,12 @@ export class KithClient {
   }
 
   /**
-   * reconnect replaces the socket at once. Call it when the network changes. Calls in flight fail with `offline`, and
-   * the outbox resends. It does nothing while the client is disconnected in the background.
+   * reconnect replaces the socket at once. Call it when the network changes. Calls in flight fail with `offline`,
+   * the outbox resends, and uploads resume. It does nothing while the client is disconnected in the background.
    */
   reconnect(): void {
     this.#fetchingToken = undefined; // The request may hang on the previous network.
+    this.options.auth?.cancelRefresh?.();
     this.core.connection.reconnect();
   }
 

@@ -5,6 +5,7 @@ import { Centrifuge, type ClientEvents } from 'centrifuge';
 import type { Context } from './context.ts';
 import type { Problem } from './errors.ts';
 import type { Method, Reply, Request } from './methods.ts';
+import { platform } from './platform.ts';
 import { createStallDetector, observeSockets, stallTimeout } from './socket.ts';
 import type { Event, PersonItem } from './types.ts';
 
@@ -27,8 +28,17 @@ const connectionTimeout = 5000;
 /** How long a call waits for its reply, in ms. Stall detection finds a dead socket sooner. */
 const replyTimeout = stallTimeout.max + stallTimeout.min;
 
-/** How long `probe` waits for its reply, in ms. */
-const probeTimeout = 800;
+/** The bounds of how long `probe` waits for data, in ms. Within them, it waits for two round trips. */
+const probeTimeout = { min: 800, max: 4000 };
+
+/** The round trip is estimated as the fastest of this many recent calls. */
+const roundTripSamples = 3;
+
+/** The minimum time between the requests of `checkForStall`, in ms. */
+const stallCheckInterval = 2000;
+
+/** A cheap query that tests the socket. */
+const probeMethod = 'Messages.Limits';
 
 /** The limit on a request's JSON, in bytes. A much larger request would make the server end the connection. */
 const maxRequestBytes = 64 * 1024;
@@ -83,9 +93,24 @@ export function createConnection(ctx: Context) {
   /** activeCalls is the number of calls that are waiting for the socket or for a reply. */
   const activeCalls = signal(0);
 
+  /** replacements counts the sockets that `reconnect` has replaced. */
+  const replacements = signal(0);
+
+  /** progress increases with each connection, successful call and `reportProgress`. */
+  const progress = signal(0);
+
+  function reportProgress() {
+    progress.value = progress.peek() + 1;
+  }
+
   const shouldConnect = () => started.value && !paused.value && !closeCode.value;
   const stalls = createStallDetector(timers, reconnect);
   let client: Centrifuge | undefined;
+  let cancelProbe: (() => void) | undefined;
+  let checkingForStall = false;
+
+  /** The durations of the latest successful calls, in ms. */
+  let roundTrips: number[] = [];
 
   /** When the current socket was created, in Unix ms, or 0 if there is none. */
   let socketCreatedAt = 0;
@@ -110,8 +135,12 @@ export function createConnection(ctx: Context) {
         onClose() {
           socketCreatedAt = 0;
           stalls.stop();
+          endProbe();
         },
-        onData: stalls.onData,
+        onData() {
+          stalls.onData();
+          endProbe();
+        },
         onPong: () => pongs.value++,
       }),
       getData: async () => ({ ...ctx.device(), lazy_channels: true }),
@@ -123,6 +152,7 @@ export function createConnection(ctx: Context) {
     const events: Partial<ClientEvents> = {
       connected: () => {
         stalls.stop();
+        reportProgress();
         joining = true;
         timers.after(0, () => {
           joining = false;
@@ -166,7 +196,10 @@ export function createConnection(ctx: Context) {
     untracked(() => {
       client?.disconnect();
       skipTokenBackoff = true;
-      if (shouldConnect()) client?.connect();
+      if (!shouldConnect()) return;
+      platform.closeIdleConnections?.();
+      client?.connect();
+      replacements.value++;
     });
   }
 
@@ -182,15 +215,29 @@ export function createConnection(ctx: Context) {
     reconnect();
   }
 
-  /** probe replaces the socket unless it is new or answers promptly. Call it when the app may have been suspended. */
-  async function probe() {
+  /** probe replaces the socket unless it is new or delivers data promptly. Call it when the app may have been suspended. */
+  function probe(minTimeout = probeTimeout.min) {
+    const roundTrip = roundTrips.length ? Math.min(...roundTrips) : 0;
+    const timeout = Math.max(minTimeout, Math.min(2 * roundTrip, probeTimeout.max));
     if (!connected.peek()) {
-      if (Date.now() - socketCreatedAt > probeTimeout) reconnect();
+      if (Date.now() - socketCreatedAt > timeout) reconnect();
       return;
     }
-    const cancel = timers.after(probeTimeout, reconnect);
-    await client?.rpc('Messages.Limits', {}).catch(() => {}); // Any cheap query will do, and so will an error.
-    cancel();
+    cancelProbe ??= timers.after(timeout, reconnect);
+    client?.rpc(probeMethod, {}).catch(() => {}); // An error is data, too.
+  }
+
+  function endProbe() {
+    cancelProbe?.();
+    cancelProbe = undefined;
+  }
+
+  /** checkForStall makes a request, so that stall detection covers an idle socket. It is rate-limited. */
+  async function checkForStall() {
+    if (checkingForStall || !connected.peek()) return;
+    checkingForStall = true;
+    await Promise.allSettled([callServer(probeMethod, {}), timers.sleep(stallCheckInterval)]);
+    checkingForStall = false;
   }
 
   // Events are rendered in batches, because rendering thousands individually freezes the page for minutes.
@@ -252,9 +299,13 @@ export function createConnection(ctx: Context) {
       if (!connected.peek()) await timers.until(() => connected.value || !shouldConnect(), connectionTimeout);
       if (!client || !connected.peek()) throw new Error('not connected');
       if (!('request_id' in request)) throttle.countRequest();
+      const sentAt = Date.now();
       const response = client.rpc(method, request);
       stalls.watch(response);
-      return (await inOrder(method + json, response)).data as Reply<M>;
+      const { data } = await inOrder(method + json, response);
+      roundTrips = [...roundTrips, Date.now() - sentAt].slice(-roundTripSamples);
+      reportProgress();
+      return data as Reply<M>;
     } catch (e) {
       const { code = 0, message = '' } = e as { code?: number; message?: string };
       if (code < 100) throw await ctx.toError(offline); // Centrifuge uses codes below 100 when it gets no response.
@@ -344,12 +395,16 @@ export function createConnection(ctx: Context) {
     paused,
     pongs,
     activeCalls,
+    replacements,
+    progress,
+    reportProgress,
     socket,
     connect,
     reconnect,
     pause,
     resume,
     probe,
+    checkForStall,
     disconnect,
     call,
     callServer,

@@ -13,7 +13,7 @@ import { withRetries } from './retry.ts';
 import { randomId } from './token.ts';
 import { transfer, type FileSource, type TransferOptions } from './tus.ts';
 import type { Content, FilePlace, Media } from './types.ts';
-import { beginPart, createUploader, finishPart } from './uploader.ts';
+import { beginPart, createUploader, finishPart, restartOnReconnect } from './uploader.ts';
 
 /** The limit on the total size of the files in the outbox, which are copied to the storage. */
 const maxQueuedBytes = 256 << 20;
@@ -117,7 +117,9 @@ export class Files {
     let ref: string | undefined;
     return withRetries(this.#kith.core, [this.#closed, options.signal], async (signal) => {
       ref ??= (await this.#kith.call('Files.Begin', { ...info, original, request_id: requestId })).ref!;
-      await this.#transfer(ref, source, { signal, onProgress });
+      await restartOnReconnect(this.#kith.core, { signal, onProgress }, (attempt) =>
+        this.#transfer(ref!, source, attempt),
+      );
       return ref;
     });
   }

@@ -12,6 +12,8 @@ export interface HttpOptions {
   token?: string;
   /** In ms. The default is 15 seconds. */
   timeout?: number;
+  /** Aborts the call, which then fails with `offline`. */
+  signal?: AbortSignal;
   /** Replaces the global fetch. */
   fetch?: typeof fetch;
 }
@@ -30,11 +32,14 @@ export async function post<M extends Method>(
   url: string,
   method: M,
   request: Request<M>,
-  { token, timeout = defaultTimeout, fetch: send = fetch }: HttpOptions = {},
+  { token, signal, timeout = defaultTimeout, fetch: send = fetch }: HttpOptions = {},
 ): Promise<Reply<M>> {
   const body = JSON.stringify(request);
   const deadline = new AbortController(); // React Native has no AbortSignal.timeout.
-  const timer = setTimeout(() => deadline.abort(), timeout);
+  const abort = () => deadline.abort();
+  const timer = setTimeout(abort, timeout);
+  signal?.addEventListener('abort', abort);
+  if (signal?.aborted) abort();
   try {
     const response = await send(`${url.replace(/\/$/, '')}/v1/${method}`, {
       method: 'POST',
@@ -48,6 +53,7 @@ export async function post<M extends Method>(
     throw error instanceof KithError ? error : noResponse(error);
   } finally {
     clearTimeout(timer);
+    signal?.removeEventListener('abort', abort);
   }
 }
 

@@ -3,8 +3,14 @@
 import { signal } from '@preact/signals-core';
 import type { Core } from './core.ts';
 
-/** How long a client in the background may stay connected to send, in ms. */
-const flushTimeout = 5000;
+/** How long a client in the background stays connected without progress, in ms. A rejected call is not progress. */
+const flushIdleTimeout = 5000;
+
+/** The limit on a flush that makes progress, in ms. Phones allow about 30 seconds of background work. */
+const maxFlushDuration = 25_000;
+
+/** How long an open socket may be silent at the start of a flush before it is replaced, in ms. */
+const flushProbeTimeout = 2000;
 
 interface LifecycleOptions {
   stayConnected?: boolean;
@@ -13,7 +19,10 @@ interface LifecycleOptions {
   saveCache(): Promise<void>;
 }
 
-export function createLifecycle({ connection, timers }: Core, { stayConnected, hasWork, saveCache }: LifecycleOptions) {
+export function createLifecycle(
+  { connection, outbox, timers }: Core,
+  { stayConnected, hasWork, saveCache }: LifecycleOptions,
+) {
   const appCalls = signal(0);
   let inBackground = false;
   let latestFlush = 0;
@@ -22,7 +31,7 @@ export function createLifecycle({ connection, timers }: Core, { stayConnected, h
     const wasInBackground = inBackground;
     inBackground = !foreground && !stayConnected;
     if (foreground && wasInBackground) connection.resume();
-    else if (foreground) void connection.probe();
+    else if (foreground) connection.probe();
     else if (stayConnected) void saveCache();
     else if (!wasInBackground) void flush();
   }
@@ -32,12 +41,25 @@ export function createLifecycle({ connection, timers }: Core, { stayConnected, h
     if (!inBackground) return;
     const id = ++latestFlush;
     if (connection.paused.peek()) connection.resume();
+    else if (outbox.items.peek().some((item) => !item.error)) connection.probe(flushProbeTimeout);
     await saveCache(); // The system may suspend the app before the flush ends.
-    await timers.until(() => !appCalls.value && !connection.activeCalls.value && !hasWork(), flushTimeout);
+    await waitForWork();
     await timers.until(() => !appCalls.value);
     if (!inBackground || id !== latestFlush) return;
     connection.pause();
     await saveCache();
+  }
+
+  /** waitForWork waits until the work is done, stops making progress, or reaches maxFlushDuration. */
+  async function waitForWork() {
+    const deadline = Date.now() + maxFlushDuration;
+    const isDone = () => !appCalls.value && !connection.activeCalls.value && !hasWork();
+    while (!isDone() && Date.now() < deadline) {
+      const before = connection.progress.value;
+      const hasProgressed = () => connection.progress.value !== before;
+      await timers.until(() => isDone() || hasProgressed(), Math.min(flushIdleTimeout, deadline - Date.now()));
+      if (!hasProgressed()) return;
+    }
   }
 
   /** whileConnected runs one of the app's calls. In the background, it connects until the call has ended. */

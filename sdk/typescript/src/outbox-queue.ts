@@ -22,6 +22,8 @@ export interface OutboxPolicy {
   storeBeforeSend?: boolean;
   /** If set, later items in a chat wait for an item's uploads. */
   waitForUploads?: boolean;
+  /** If set, a new connection sends before it syncs. On a slow link, the replies would otherwise wait behind the sync. */
+  sendBeforeSync?: boolean;
   /** Runs before an item is first sent. It can return fields to store, such as an earlier `sentAt`. */
   beforeSend?(item: OutboxItem): Promise<Partial<OutboxItem>> | undefined;
   /** Reports whether to retry an item even though the server may have forgotten its request ID. */
@@ -124,6 +126,9 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
     return first === next ? next : undefined;
   }
 
+  /** hasSendable reports whether any item is being sent or is ready to be. It is reactive. */
+  const hasSendable = () => [...new Set(items.value.map(laneOf))].some(nextIn);
+
   /** resume starts pending uploads, and sends queued items while connected. */
   function resume() {
     if (items.value.some(uploading)) ctx.hooks.upload?.();
@@ -188,5 +193,19 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
     waiters.delete(item.id);
   }
 
-  return { items, policy, waiters, get, create, add, replace, remove, retry, resume, resumeBlocked, markFailed };
+  return {
+    items,
+    policy,
+    waiters,
+    get,
+    hasSendable,
+    create,
+    add,
+    replace,
+    remove,
+    retry,
+    resume,
+    resumeBlocked,
+    markFailed,
+  };
 }

@@ -16,6 +16,9 @@ const maxRequestLength = 256 * 1024;
 /** The number of recently sent messages that keep their outbox ID as their message ID. */
 const maxRecentMessages = 1000;
 
+/** The error reasons for a message that was deleted or has expired. */
+const deletedReasons = ['message_revoked', 'message_not_found'];
+
 /** Outbox is a durable queue of commands. Each takes effect once, and those of one chat run in order. */
 export interface Outbox {
   /** The pending and failed items, oldest first. A failed item has an `error`. */
@@ -51,7 +54,11 @@ export function createOutbox(
   const queue = core.outbox;
   const storing = signal(0);
   let lastEnqueue: Promise<unknown> = Promise.resolve();
-  queue.policy.storeBeforeSend = queue.policy.waitForUploads = true;
+  queue.policy.storeBeforeSend = queue.policy.waitForUploads = queue.policy.sendBeforeSync = true;
+  queue.policy.onFailure = (item, { reason }) => {
+    const isObsolete = item.method === 'Reactions.React' && deletedReasons.includes(reason ?? '');
+    void (isObsolete ? queue.remove(item.id) : queue.replace(item));
+  };
   core.sync.onEvent(({ type }) => type === 'Connected' && resume().catch(core.onError));
 
   /** resume first adds the items that other tabs have queued, because those tabs may have closed. */

@@ -1,2 +1,2 @@
 /** platform holds the defaults that a runtime lacks. The package's entry point for that runtime sets them. */
-export const platform: { websocket?: unknown } = {};
+export const platform: { websocket?: unknown; closeIdleConnections?(): void } = {};

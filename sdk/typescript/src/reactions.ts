@@ -30,8 +30,13 @@ const retryAfter = 5000;
 
 const isReaction = (item: OutboxItem): item is OutboxItem<'Reactions.React'> => item.method === 'Reactions.React';
 
+const withoutVariationSelectors = (emoji = '') => emoji.replace(/\ufe0e|\ufe0f/g, '');
+
 /** withMine returns a message's reactions after the user has replaced their own. */
-function withMine({ counts = [], mine = [] }: CachedReactions, me: string, next: string[] = []): CachedReactions {
+function withMine({ counts = [], mine = [] }: CachedReactions, me: string, chosen: string[] = []): CachedReactions {
+  // The server treats spellings that differ only in variation selectors as one emoji.
+  const spellings = new Map(counts.map(({ emoji }) => [withoutVariationSelectors(emoji), emoji]));
+  const next = chosen.map((emoji) => spellings.get(withoutVariationSelectors(emoji)) ?? emoji);
   const emojis = new Set([...counts.map((c) => c.emoji!), ...next]);
   const changed = [...emojis].map((emoji) => {
     const { count = 0, user_ids } = counts.find((c) => c.emoji === emoji) ?? {};

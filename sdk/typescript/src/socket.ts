@@ -7,7 +7,8 @@ export const stallTimeout = { min: 10_000, max: 80_000 };
 
 /**
  * createStallDetector calls `onStall` if no data arrives while a request is pending. The timeout then doubles until
- * all requests have a response, because a WebSocket hides the progress of a large frame on a slow link.
+ * all requests have a response, because a WebSocket hides the progress of a large frame on a slow link. A
+ * connection attempt, which calls `start`, always gets the shortest timeout.
  */
 export function createStallDetector(timers: Timers, onStall: () => void) {
   const pending = new Set<Promise<unknown>>();
@@ -16,8 +17,8 @@ export function createStallDetector(timers: Timers, onStall: () => void) {
 
   function start() {
     cancel?.();
-    cancel = timers.after(timeout, () => {
-      timeout = Math.min(2 * timeout, stallTimeout.max);
+    cancel = timers.after(pending.size ? timeout : stallTimeout.min, () => {
+      if (pending.size) timeout = Math.min(2 * timeout, stallTimeout.max);
       onStall();
     });
   }
@@ -33,8 +34,8 @@ export function createStallDetector(timers: Timers, onStall: () => void) {
   }
 
   function watch(response: Promise<unknown>) {
-    if (!pending.size) start();
     pending.add(response);
+    if (pending.size === 1) start();
     const onResponse = () => {
       const wasPending = pending.delete(response);
       if (!wasPending || pending.size) return;

@@ -40,6 +40,9 @@ const expiryInterval = 1000;
 /** How long to collect sync triggers before syncing, in ms. */
 const syncDelay = 150;
 
+/** How long a new connection's sync may wait for the outbox, in ms. */
+const maxOutboxWait = 2000;
+
 /** The number of user cards that are persisted. */
 const maxStoredPeople = 5000;
 
@@ -205,7 +208,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       catchingUp.value = true;
       void people.retryFailed();
       emit({ type: 'Connected' });
-      syncAfter(0, synchronize);
+      if (outbox.policy.sendBeforeSync && outbox.hasSendable()) void syncAfterOutbox();
+      else syncAfter(0, synchronize);
       hooks.onMissedEvents?.();
     },
     subscribed(conversation) {
@@ -356,6 +360,14 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       if (connected.value) start();
       else catchingUp.value = false; // The next connection syncs.
     });
+  }
+
+  /** syncAfterOutbox syncs once the outbox has been sent, or after maxOutboxWait. */
+  async function syncAfterOutbox() {
+    syncAfter(maxOutboxWait, synchronize);
+    const scheduled = cancelScheduled;
+    await timers.until(() => !outbox.hasSendable(), maxOutboxWait);
+    if (cancelScheduled === scheduled) syncAfter(0, synchronize);
   }
 
   let running: Promise<void> | undefined;

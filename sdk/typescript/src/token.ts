@@ -5,6 +5,8 @@ export interface Auth {
    * A KithError with the code `unauthorized` signs the client out. Any other error is retried.
    */
   getToken(refresh: boolean): Promise<string>;
+  /** cancelRefresh is called after a network change. It should fail a running refresh, which may hang. */
+  cancelRefresh?(): void;
   /** signOut deletes the stored credentials. */
   signOut?(): Promise<void>;
 }

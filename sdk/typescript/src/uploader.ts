@@ -12,6 +12,8 @@ import type { TransferOptions } from './tus.ts';
 const maxConcurrentUploads = 3;
 /** How often an expired upload is restarted. */
 const maxRestarts = 10;
+/** How long a transfer may make no progress before the socket is checked for a stall, in ms. */
+const idleTimeout = 1000;
 
 /** UploadSteps holds the parts of an upload that depend on how an app stores and prepares its files. */
 export interface UploadSteps {
@@ -65,7 +67,7 @@ async function uploadParts(core: Core, steps: UploadSteps, id: string, signal: A
       steps.onProgress(id, { bytes: before + sent });
     };
     try {
-      await steps.step(item, index, { signal, onProgress });
+      await restartOnReconnect(core, { signal, onProgress }, (options) => steps.step(item, index, options));
     } catch (thrown) {
       const error = thrown as KithError;
       if (signal.aborted) return;
@@ -76,6 +78,52 @@ async function uploadParts(core: Core, steps: UploadSteps, id: string, signal: A
         steps.onProgress(id, { waits: true });
         await waitToRetry(core, failures++, signal);
       }
+    }
+  }
+}
+
+/**
+ * restartOnReconnect runs a resumable transfer, and restarts it at once whenever the socket is replaced. Send buffers
+ * make a slow transfer look like a dead one, so the socket's stall detection decides which it is.
+ */
+export async function restartOnReconnect(
+  { connection, timers }: Core,
+  { signal, onProgress }: TransferOptions,
+  transfer: (options: Required<TransferOptions>) => Promise<unknown>,
+): Promise<unknown> {
+  for (;;) {
+    const attempt = new AbortController();
+    const abort = () => attempt.abort();
+    const before = connection.replacements.peek();
+    const unsubscribe = connection.replacements.subscribe((count) => count !== before && abort());
+    signal?.addEventListener('abort', abort);
+    if (signal?.aborted) abort();
+    let cancelTimer: (() => void) | undefined;
+    const resetTimer = () => {
+      cancelTimer?.();
+      cancelTimer = timers.after(idleTimeout, () => {
+        if (attempt.signal.aborted) return;
+        void connection.checkForStall();
+        resetTimer();
+      });
+    };
+    resetTimer();
+    try {
+      return await transfer({
+        signal: attempt.signal,
+        onProgress(bytes, acknowledged) {
+          resetTimer();
+          connection.reportProgress();
+          onProgress?.(bytes, acknowledged);
+        },
+      });
+    } catch (error) {
+      if (signal?.aborted || !attempt.signal.aborted) throw error;
+    } finally {
+      abort(); // A late progress event must not restart the checks.
+      cancelTimer?.();
+      unsubscribe();
+      signal?.removeEventListener('abort', abort);
     }
   }
 }
