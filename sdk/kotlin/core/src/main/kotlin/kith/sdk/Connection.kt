@@ -13,6 +13,7 @@ import io.github.centrifugal.centrifuge.internal.protocol.Protocol.UnsubscribeRe
 import java.io.IOException
 import kith.api.v1.Event
 import kith.api.v1.Method
+import kotlin.time.Duration
 import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineScope
@@ -82,6 +83,11 @@ internal class Connection(
         connected.first { it != null }
     }
 
+    /** Replaces the current socket unless data arrives within [limit]. */
+    fun expectData(limit: Duration) {
+        connected.value?.expectData(limit)
+    }
+
     /** Calls a method once. It throws `offline` at once if there is no connection. */
     suspend fun rpc(method: String, request: ByteArray): ByteArray {
         val socket = connected.value ?: throw offline()
@@ -136,7 +142,12 @@ internal class Connection(
                 options.report(e)
             }
             firstAttempt.complete()
-            if (code == Socket.STALLED) Http.dropConnections() else backoff.pause()
+            if (code == Socket.STALLED) {
+                Http.dropConnections()
+                http.cancelCalls() // Transfers resume on new connections.
+            } else {
+                backoff.pause()
+            }
         }
     }
 

@@ -33,6 +33,7 @@ internal class Lifecycle(private val client: KithClient, private val stayConnect
         if (!next) {
             client.store.flush()
             report()
+            if (isOnDemand) connection.expectData(FLUSH_STALL_LIMIT)
             flush()
         } else if (wasBackground || connection.firstAttempt.isCompleted) {
             replaceSocket() // It may have died while the process was suspended.
@@ -107,6 +108,9 @@ internal class Lifecycle(private val client: KithClient, private val stayConnect
 
     private companion object {
         val FLUSH_TIMEOUT = 5.seconds
+
+        /** Leaves a flush enough time to replace a dead socket. */
+        val FLUSH_STALL_LIMIT = 2.seconds
 
         /** Lets consecutive calls in the background share a connection. */
         val LINGER = 1.seconds

@@ -43,6 +43,9 @@ class Outbox internal constructor(private val client: KithClient) {
     private val entries = LinkedHashMap<String, Entry>()
     private val senders = HashMap<Long, Job>()
     private val itemsState = MutableStateFlow(emptyList<OutboxItem>())
+
+    /** Also has the acknowledged messages that the cache lacks. */
+    private val unsettled = MutableStateFlow(emptyList<OutboxItem>())
     private var lastOrder = 0L
 
     /** The pending and failed items, oldest first. */
@@ -74,12 +77,12 @@ class Outbox internal constructor(private val client: KithClient) {
      * background. It throws if the client is signed out or closed.
      */
     suspend fun flush(): Unit = client.perform {
-        val finished = combine(items, client.status) { items, status ->
+        val finished = combine(unsettled, client.status) { items, status ->
             val done = items.all { it.error != null }
             if (!done && status == Status.SIGNED_OUT) throw signedOut()
             done
         }
-        if (items.value.any { it.error == null }) client.lifecycle.withConnection { finished.first { it } }
+        if (unsettled.value.any { it.error == null }) client.lifecycle.withConnection { finished.first { it } }
         client.store.flush()
     }
 
@@ -124,7 +127,7 @@ class Outbox internal constructor(private val client: KithClient) {
         lastOrder = commands.maxOfOrNull { it.order } ?: 0
     }
 
-    /** Aborts uploads and backoffs. Sending continues as soon as the client is online. */
+    /** Aborts uploads and backoffs. Sending continues as soon as the client is connected. */
     internal fun restart() {
         for ((chatId, sender) in senders.toMap()) {
             sender.cancel()
@@ -159,7 +162,15 @@ class Outbox internal constructor(private val client: KithClient) {
     internal fun settleCached() = settle(acknowledged().filter { it.seq <= (client.cache[it.chatId]?.log?.through ?: 0) })
 
     internal fun publish() {
-        itemsState.value = entries.values.map { it.item }
+        itemsState.value = entries.values.filter { it.command.seq == 0L }.map { it.item }
+        unsettled.value = entries.values.map { it.item }
+    }
+
+    /** Waits until the server has answered the items that are pending now, except for uploads and the items behind them. */
+    internal suspend fun awaitReplies() {
+        val queues = entries.values.filter { it.isWaiting }.map { it.command }.groupBy { it.chatId }.values
+        val ids = queues.flatMap { queue -> queue.takeWhile { !it.hasUpload() } }.map { it.id }
+        items.first { ids.none { id -> entries[id]?.isWaiting == true } }
     }
 
     /**
@@ -203,7 +214,7 @@ class Outbox internal constructor(private val client: KithClient) {
     private suspend fun sendAll(chatId: Long) {
         val backoff = Backoff(client.options)
         while (true) {
-            client.awaitOnline()
+            client.status.first { it in CONNECTED }
             val command = next(chatId) ?: break
             try {
                 if (command.firstSentAt == 0L) prepare(command)
@@ -212,9 +223,10 @@ class Outbox internal constructor(private val client: KithClient) {
             } catch (e: KithError) {
                 currentCoroutineContext().ensureActive() // After a restart, another sender has taken over.
                 when {
-                    e.code == KithError.OFFLINE && client.status.value != Status.ONLINE -> continue // The connection has its own backoff.
+                    e.code == KithError.OFFLINE && client.status.value !in CONNECTED -> continue // The connection has its own backoff.
                     e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()
                     command.method == MARK_READ -> remove(command)
+                    command.method == REACT && e.code == "not_found" -> remove(command) // The message was deleted.
                     else -> update(command.id) { error = e.toJson() }
                 }
             }
@@ -233,7 +245,7 @@ class Outbox internal constructor(private val client: KithClient) {
             val send = SendRequest.parseFrom(command.request)
             update(command.id) { request = send.toBuilder().setContent(send.content.withFileRef(ref)).build().toByteString() }
         }
-        client.awaitOnline()
+        client.status.first { it in CONNECTED }
         update(command.id) { setFirstSentAt(client.options.clock()).setHead(headOf(command.chatId)) }
         client.store.flush() // If the storage is full, sending is what frees it.
     }
@@ -242,6 +254,8 @@ class Outbox internal constructor(private val client: KithClient) {
         if (client.options.clock() - command.firstSentAt > RETRY_WINDOW_MILLIS && command.method != MARK_READ) {
             throw KithError(KithError.EXPIRED, "the request is too old to retry safely, and may have been sent")
         }
+        client.guard.check(command.method, command.chatId)
+        if (command.id !in entries) return
         if (headOf(command.chatId) < command.head) update(command.id) { head = headOf(command.chatId) } // The server was restored.
         val reply = client.transmit(command.method, command.request.toByteArray(), command.httpOnly)
         if (command.method == REACT) applyReaction(ReactRequest.parseFrom(command.request))
@@ -307,6 +321,7 @@ class Outbox internal constructor(private val client: KithClient) {
 
         /** How long to wait for a sent message's event before syncing. A large chat may send none. */
         private val EVENT_WAIT = 500.milliseconds
+        private val CONNECTED = setOf(Status.SYNCING, Status.ONLINE)
         private const val SEND = "Messages.Send"
         private const val REACT = "Reactions.React"
         private const val MARK_READ = "Receipts.MarkRead"

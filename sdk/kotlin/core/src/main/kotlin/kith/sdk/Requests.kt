@@ -63,20 +63,34 @@ internal fun <Res : MessageLite> Method<*, Res>.decode(bytes: ByteArray): Res = 
 
 /** Keeps plaintext for an encrypted chat on the device. The server would reject it, but only after seeing it. */
 internal class PlaintextGuard(private val cache: Cache, private val connection: Connection) {
+    /** The chats that the server has confirmed as unencrypted before this connection's first sync. It is null after that sync. */
+    private var confirmed: MutableSet<Long>? = null
+
+    fun onConnected() {
+        confirmed = HashSet()
+    }
+
+    fun onSynced() {
+        confirmed = null
+    }
+
     /** Throws if the cache shows that the request must not be sent. */
     fun checkCached(method: String, chatId: Long) {
         if (cache[chatId]?.dialog?.info?.encrypted == true && !ALLOWED.matches(method)) throw refusal()
     }
 
-    /** Is like [checkCached], but asks the server about a chat that has not been synced. */
+    /** Is like [checkCached], but asks the server about a chat that this connection has not synced. */
     suspend fun check(method: String, chatId: Long) {
-        if (chatId == 0L || cache[chatId]?.dialog?.hasInfo() == true || ALLOWED.matches(method)) return checkCached(method, chatId)
+        val isKnown = confirmed?.contains(chatId) ?: (cache[chatId]?.dialog?.hasInfo() == true)
+        checkCached(method, chatId)
+        if (chatId == 0L || isKnown || ALLOWED.matches(method)) return
         try {
             connection.call(Api.Encryption.roster(), RosterRequest.newBuilder().setConversationId(chatId).build())
         } catch (e: KithError) {
             // Users can write to some chats without being members, such as comment threads.
-            if (e.reason == "chat_not_encrypted" || e.code in NO_ACCESS) return
-            throw e
+            if (e.reason != "chat_not_encrypted" && e.code !in NO_ACCESS) throw e
+            confirmed?.add(chatId)
+            return
         }
         throw refusal()
     }

@@ -34,6 +34,7 @@ internal class StallLimits {
     operator fun get(method: String) = raised[method] ?: MIN
 
     fun raise(method: String) {
+        if (method.isEmpty()) return // Commands other than calls, such as connect, have small replies.
         raised[method] = minOf(get(method) * 2, MAX)
     }
 
@@ -68,6 +69,7 @@ internal class Socket(http: Http, parent: CoroutineScope, private val limits: St
     private var lastId = 0
     private var silentSince = TimeSource.Monotonic.markNow()
     private var watchdog: Job? = null
+    private var receivedMessages = 0L
 
     /** Moves OkHttp's callbacks to the client's dispatcher, in order. */
     private val callbacks = Channel<suspend () -> Unit>(Channel.UNLIMITED)
@@ -115,6 +117,15 @@ internal class Socket(http: Http, parent: CoroutineScope, private val limits: St
         }
     }
 
+    /** Closes the socket as stalled unless data arrives within [limit]. */
+    fun expectData(limit: Duration) {
+        val before = receivedMessages
+        scope.launch {
+            delay(limit)
+            if (receivedMessages == before) close(STALLED)
+        }
+    }
+
     /** Closes the socket without a handshake, and fails its calls. Only the first [code] counts. */
     fun close(code: Int) {
         closeCode.complete(code)
@@ -135,6 +146,7 @@ internal class Socket(http: Http, parent: CoroutineScope, private val limits: St
     }
 
     private suspend fun receive(message: ByteString) {
+        receivedMessages++
         silentSince = TimeSource.Monotonic.markNow()
         watchdog?.cancel()
         val input = message.toByteArray().inputStream()

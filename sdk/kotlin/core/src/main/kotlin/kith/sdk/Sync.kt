@@ -56,9 +56,11 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
     }
 
     override fun onConnected() {
+        client.guard.onConnected()
         client.setStatus(Status.SYNCING)
         job = client.scope.launch {
             launch { reportDeliveries() }
+            withTimeoutOrNull(OUTBOX_WAIT) { client.outbox.awaitReplies() }
             run()
         }
         client.lifecycle.report()
@@ -149,6 +151,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         if (!complete) request()
         client.outbox.settle(acknowledged)
         client.store.flush()
+        client.guard.onSynced()
         client.setStatus(Status.ONLINE)
     }
 
@@ -223,6 +226,9 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
     private fun chatIdOf(channel: String) = channel.removePrefix("c:").toLongOrNull()
 
     private companion object {
+        /** Limits how long a connection's first sync waits for the outbox. On a slow link, its response would delay the replies. */
+        val OUTBOX_WAIT = 3.seconds
+
         /** Keeps other users' events from using more than a fifth of the default rate limit. */
         val MIN_INTERVAL = 250.milliseconds
 

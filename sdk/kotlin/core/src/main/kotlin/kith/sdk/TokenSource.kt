@@ -2,6 +2,7 @@ package kith.sdk
 
 import com.google.gson.JsonParser
 import java.util.Base64
+import kotlinx.coroutines.TimeoutCancellationException
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.sync.Mutex
@@ -53,9 +54,10 @@ internal class TokenSource(private val fetch: (suspend () -> String)?, private v
     }
 
     private suspend fun fetchNew(): String = try {
-        withTimeout(RESPONSE_TIMEOUT_MILLIS) { fetch?.invoke() } ?: throw signedOut()
+        withTimeout(StallLimits.MIN) { fetch?.invoke() } ?: throw signedOut()
     } catch (e: Exception) {
         currentCoroutineContext().ensureActive()
+        if (e is TimeoutCancellationException) Http.dropConnections()
         throw if (e is KithError && e.code == KithError.UNAUTHORIZED) e else offline(e)
     }
 }

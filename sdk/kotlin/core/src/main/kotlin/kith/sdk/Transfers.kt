@@ -9,8 +9,14 @@ import java.nio.file.StandardCopyOption
 import java.util.UUID
 import kith.api.v1.Api
 import kith.api.v1.BeginFileRequest
+import kith.api.v1.MessageLimitsRequest
 import kith.sdk.stored.StoredUpload
+import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
 import kotlinx.coroutines.withContext
 import okhttp3.MediaType.Companion.toMediaType
 import okhttp3.Request
@@ -19,6 +25,9 @@ import okhttp3.Response
 
 /** Resumable uploads with tus 1.0.0, and resumable downloads with range requests. See docs/files.md. */
 internal class Transfers(private val client: KithClient) {
+    /** Is held during a probe and the pause after it, so that all uploads share one rate. */
+    private val probing = Mutex()
+
     fun describe(file: File, mime: String, original: Boolean): StoredUpload {
         if (!file.isFile || !file.canRead()) throw KithError(KithError.STORAGE, "the file is missing or unreadable")
         return StoredUpload.newBuilder().setPath(file.absolutePath).setBytes(file.length()).setModifiedAt(file.lastModified())
@@ -51,16 +60,17 @@ internal class Transfers(private val client: KithClient) {
         val ref = upload.ref.ifEmpty {
             val request = BeginFileRequest.newBuilder().setRequestId(upload.requestId).setName(File(upload.path).name)
                 .setBytes(upload.bytes).setMime(upload.mime).setOriginal(upload.original)
-            client.call(Api.Files.begin(), request.build()).ref.also {
+            withProbes { client.call(Api.Files.begin(), request.build()) }.ref.also {
                 save(upload.toBuilder().setRef(it).build())
                 client.store.flush()
             }
         }
-        var offset = if (upload.ref.isEmpty()) 0L else tus(ref, Request.Builder().head())
+        var offset = if (upload.ref.isEmpty()) 0L else withProbes { tus(ref, Request.Builder().head()) }
         while (offset != null && offset < upload.bytes) {
             onProgress(offset.toFloat() / upload.bytes)
             val chunk = readChunk(upload, offset).toRequestBody("application/offset+octet-stream".toMediaType())
-            offset = tus(ref, Request.Builder().header("Upload-Offset", "$offset").patch(chunk))
+            val request = Request.Builder().header("Upload-Offset", "$offset").patch(chunk)
+            offset = withProbes { tus(ref, request) }
         }
         if (offset == null) {
             save(upload.toBuilder().clearRef().setRequestId(randomId()).build())
@@ -92,6 +102,28 @@ internal class Transfers(private val client: KithClient) {
                 accessStorage { output.write(buffer, 0, count) }
             }
         }
+    }
+
+    /** Probes the socket while [request] is slow. If the network is dead, the socket then stalls, which restarts all transfers. */
+    private suspend fun <T> withProbes(request: suspend () -> T): T {
+        val probes = client.scope.launch {
+            delay(PROBE_DELAY)
+            while (true) probing.withLock { probe() }
+        }
+        try {
+            return request()
+        } finally {
+            probes.cancel()
+        }
+    }
+
+    private suspend fun probe() {
+        try {
+            client.connection.call(Api.Messages.limits(), MessageLimitsRequest.getDefaultInstance())
+        } catch (_: KithError) {
+            // Only silence matters.
+        }
+        delay(PROBE_INTERVAL)
     }
 
     /** Sends a tus request, and returns the server's offset, or null if the upload no longer exists. */
@@ -138,6 +170,8 @@ internal class Transfers(private val client: KithClient) {
     private companion object {
         const val CHUNK_BYTES = 1L shl 20
         const val MAX_STALLS = 6
+        val PROBE_DELAY = 1.seconds
+        val PROBE_INTERVAL = 3.seconds
 
         /** Limits the records of abandoned uploads. */
         const val MAX_UNFINISHED = 100
