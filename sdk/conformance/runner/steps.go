@@ -266,6 +266,9 @@ func (r *run) callServer(a arguments) (response object, err error) {
 }
 
 func (r *run) post(a arguments) (response object, err error) {
+	if a.Bytes > 0 {
+		a.Text = phrase(0, a.Bytes)[:a.Bytes]
+	}
 	for _, text := range a.series() {
 		r.countSent(text)
 		request := object{"conversation_id": a.Chat, "content": object{"text": object{"text": text}}}

@@ -10,6 +10,8 @@ requirements:
   P9: The client works at 50 kbit/s with a 500 ms round trip, and does not mistake that for a stall.
   P10: With userId, open returns that user's stored data without waiting for a token. Another user's token never sends from that data.
   P11: A connection needs one Dialogs.Sync. A message in a known chat needs none.
+  P12: After connecting, a new message is sent before the sync, so that a backlog on a slow link does not delay it.
+  P13: A stalled upload also replaces the socket, and resumes within about 12 s.
 
 scenarios:
   - name: heartbeat
@@ -82,6 +84,41 @@ scenarios:
       - set_foreground: {foreground: true}
       - expect: {messages: [one, two, three, four]}
       - expect_time: {seconds: 2}
+
+  - name: upload-network-change
+    checks: [P13]
+    timed: true
+    steps:
+      - start: {default_backoff: true}
+      - settle
+      - link: {seconds: 0.05, kbps: 400}
+      - send_file: {bytes: 100000}
+      - send: {text: after}
+      - expect_traffic: {uploaded_bytes: {at_least: 1}}
+      - blackhole
+      - link: {seconds: 0.05}
+      - measure: {name: upload without reconnect}
+      - expect_history: {messages: ["", after]}
+      - expect_time: {seconds: 15} # Includes the rest of the upload, and both messages.
+      - expect_traffic: {upload_urls: 1}
+
+  - name: reply-with-backlog
+    checks: [P12]
+    timed: true
+    steps:
+      - group: {name: Work, as: work}
+      - start
+      - set_foreground: {foreground: false}
+      - expect: {status: connecting}
+      - post: {chat: $work.chat, bytes: 3000, count: 20} # Syncing these takes twice as long as a flush.
+      - post: {text: question}
+      - link: {seconds: 0.15, kbps: 50}
+      - send: {text: reply}
+      - expect_history: {messages: [question, reply]}
+      - expect: {status: connecting, outbox: []}
+      - link: {seconds: 0}
+      - set_foreground: {foreground: true}
+      - expect: {status: online, messages: [question, reply]}
 
   - name: traffic
     checks: [P8]
