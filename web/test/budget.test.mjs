@@ -41,10 +41,15 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         await page.locator('[autocomplete=username]').fill('ann_lee');
         await page.keyboard.press('Enter');
         await page.waitForFunction(() => navigator.serviceWorker.controller);
-        proxy.requests = proxy.requests.filter(({ path }) => !path.endsWith('.wasm')); // Encryption needs it at once.
+        const wasm = proxy.requests.filter(({ path }) => path.endsWith('.wasm')); // Encryption needs it at once.
+        proxy.requests = proxy.requests.filter((request) => !wasm.includes(request));
         const paths = assertCost(t, 'after sign-in', proxy, { requests: 60, kilobytes: 750 });
         const languages = paths.flatMap((path) => /^\/assets\/(?:\w+\/)?(en|ru|zh)[-.]/.exec(path)?.[1] ?? []);
         assert.deepEqual(new Set(languages), new Set([locale]));
+
+        // On a busy machine, the server's shutdown would time out while it is still compressing that file.
+        const headers = { 'Accept-Encoding': 'br' };
+        for (const { path } of wasm) await (await fetch(proxy.url + path, { headers })).arrayBuffer();
       } finally {
         await context.close();
         proxy.close();
