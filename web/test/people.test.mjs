@@ -503,7 +503,7 @@ browserTest('a phone invites an imported contact, and reports its network type',
     await other.call('Contacts.Import', { contacts: [{ phone_number: '+4915100000077', first_name: 'Z' }] });
   }
   await ann.context.addInitScript(() => {
-    Object.defineProperty(navigator, 'connection', { value: { type: 'cellular' } });
+    Object.defineProperty(navigator, 'connection', { value: Object.assign(new EventTarget(), { type: 'cellular' }) });
     navigator.share = async (data) => {
       globalThis.sharedLink = data.url;
     };
