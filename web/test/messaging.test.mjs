@@ -178,25 +178,29 @@ browserTest('a dead socket is replaced when the network or the page returns', as
   const { ann, bob, talk } = await fixture.chat();
   const sockets = [];
   await ann.context.routeWebSocket(/websocket/, (socket) => {
-    const state = { dead: false };
+    const state = { drops: () => false, probed: false };
     sockets.push(state);
-    // Drop only events and the probe, so that neither a stalled request nor a missing ping replaces the socket.
     const server = socket.connectToServer();
-    const forward = (to, dropped) => (data) => {
-      for (const line of data.split('\n')) if (line && !(state.dead && line.includes(dropped))) to.send(line);
-    };
-    socket.onMessage(forward(server, 'Messages.Limits'));
-    server.onMessage(forward(socket, '"push"'));
+    socket.onMessage((data) => {
+      state.probed ||= data.includes('Messages.Limits');
+      server.send(data);
+    });
+    server.onMessage((data) => {
+      for (const line of data.split('\n')) if (line && !state.drops(line)) socket.send(line);
+    });
   });
   await ann.page.reload();
   await bob.says(talk, 'connected');
   await ann.sees('connected');
   for (const type of ['online', 'visibilitychange']) {
     const count = sockets.length;
-    sockets.at(-1).dead = true;
+    const dead = sockets.at(-1);
+    // After `online`, even a socket that answers must be replaced. A returning page probes it, and any data passes.
+    dead.drops = (line) => type !== 'online' || line.includes('"push"');
+    dead.probed = false;
     await bob.says(talk, `before ${type}`);
     await ann.page.evaluate((type) => document.dispatchEvent(new Event(type, { bubbles: true })), type);
-    await until(true, () => sockets.length > count);
+    await until(true, () => sockets.length > count && (type === 'online' || dead.probed));
     await bob.says(talk, `after ${type}`);
     await ann.sees(`before ${type}`);
     await ann.sees(`after ${type}`);
