@@ -248,13 +248,14 @@ func TestTranslations_RecheckConsentAfterQueueing(t *testing.T) {
 	b := newTranslationFixture(t)
 	voice := b.sendVoice(silentWAV(1))
 	goOn := make(chan struct{})
-	ended := make(chan servertest.Response, 6)
+	var ended [3]chan servertest.Response
 	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
 		<-goOn
 		textResponse("hola")(w, r)
 	})
 	for i, p := range []httpClient{b.ann, b.cat, b.bob} {
-		go func() { ended <- b.transcribe(p, voice) }()
+		ended[i] = make(chan servertest.Response, 1)
+		go func() { ended[i] <- b.transcribe(p, voice) }()
 		servertest.Eventually(t, "the request has a slot", func() bool { return int(b.provider.Open()) == i+1 })
 	}
 	waited := make(chan servertest.Response, 3) // The last slot is reserved for a user who has none.
@@ -267,9 +268,9 @@ func TestTranslations_RecheckConsentAfterQueueing(t *testing.T) {
 	for range 2 {
 		(<-waited).Want(t, 403, "consent")
 	}
-	for range 3 {
-		<-ended
-	}
+	(<-ended[0]).Want(t, 200, "hola")
+	(<-ended[1]).Want(t, 200, "hola")
+	(<-ended[2]).Want(t, 403, "consent")
 	b.wantRequests(t, 3)
 }
 
