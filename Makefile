@@ -9,7 +9,7 @@ MODULE := $(shell sed -n 's/^module //p' go.mod)
 
 # Build, lint and test use the same flags, so that they share Go's build cache. Debug information
 # accounts for a quarter of the build time, so it is omitted unless DEBUG=1.
-NO_DEBUG := -gcflags=$(MODULE)/...=-dwarf=false -gcflags=kith.example/sdk/go/...=-dwarf=false -ldflags=-s
+NO_DEBUG := -gcflags=all=-dwarf=false -ldflags=-s
 # The store does not use zstd. This tag keeps Pebble from compiling a large C library for it.
 TAGS := pebblegozstd
 export GOFLAGS := $(shell go env GOFLAGS) -tags=$(TAGS) -trimpath '-toolexec=env GOGC=400' $(if $(filter 1,$(DEBUG)),,$(NO_DEBUG))
