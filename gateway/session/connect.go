@@ -57,11 +57,7 @@ func (s *Session) connect(cmd *protocol.Command) {
 
 // verify checks a command's token, and passes the result to then. On a gateway, that may happen later.
 func (s *Session) verify(cmd *protocol.Command, token string, then func(*protocol.Command, entity.Caller, auth.Lease, *entity.Error)) {
-	var from netip.Addr
-	if conn, ok := s.conn.(RemoteConn); ok {
-		from = conn.ClientIP()
-	}
-	caller, lease, err := s.hub.verifier.Verify(token, from)
+	caller, lease, err := s.hub.verifier.Verify(token, s.clientIP())
 	if err != auth.ErrSecretWithheld {
 		then(cmd, caller, lease, err)
 		return
@@ -72,6 +68,22 @@ func (s *Session) verify(cmd *protocol.Command, token string, then func(*protoco
 		defer s.recoverPanic()
 		then(retained, caller, lease, err)
 	})
+}
+
+func (s *Session) clientIP() netip.Addr {
+	if conn, ok := s.conn.(RemoteConn); ok {
+		return conn.ClientIP()
+	}
+	return netip.Addr{}
+}
+
+// Party returns the party that pays for the session's use of shared pools: its account, or its network until it has
+// sent a valid token.
+func (s *Session) Party() limiter.Party {
+	if s.Authenticated() {
+		return limiter.PartyOf(s.caller)
+	}
+	return ratelimit.VisitorOf(0, s.clientIP())
 }
 
 func (s *Session) onConnectVerified(cmd *protocol.Command, caller entity.Caller, lease auth.Lease, refusal *entity.Error) {

@@ -314,11 +314,12 @@ func (c *conn) next(b []byte, limit, most int) (m wire.Message, n int, err error
 	return m, n, err
 }
 
-// A small message can decompress to a thousand times its size. Beyond an ordinary ratio, decompression therefore counts
-// toward the ping rate limit, which allows 640 KiB per second.
+// A small message can decompress to a thousand times its size. The bytes beyond an ordinary ratio are therefore charged
+// to Server.decompression. The limits are per second.
 const (
-	freeCompressionRatio = 4
-	inflatedBytesPerPing = 64 << 10
+	freeCompressionRatio       = 4
+	maxInflatedBytesPerLoop    = 32 << 20
+	maxInflatedBytesPerAccount = 2 * wire.MaxSkippedBytes
 )
 
 // nextInflated is like next, but decompresses the message if necessary.
@@ -329,7 +330,12 @@ func (c *conn) nextInflated(b []byte, limit, most int) (m wire.Message, n int, e
 	}
 	plain, cost, err := c.loop.inflater.Inflate(m, limit, most)
 	excess := cost - freeCompressionRatio*len(m.Data)
-	if excess > 0 && !c.allow(pingInterval*time.Duration(excess)/inflatedBytesPerPing) {
+	if excess <= 0 {
+		return plain, n, err
+	}
+	s := c.loop.server
+	allowed := s.decompression.Allow(c.session.Party(), int64(excess), s.cfg.Now())
+	if !allowed {
 		c.session.Disconnect(session.TooManyRequests)
 		c.abort()
 	}
@@ -374,20 +380,15 @@ const (
 // answered, as RFC 6455 §5.5.3 allows. Incoming pongs share the limit, because nothing else restricts
 // them.
 func (c *conn) ping(m wire.Message) {
-	if !c.allow(pingInterval) {
+	now := c.loop.server.cfg.Now().UnixMilli()
+	c.pinged = max(c.pinged, now) + pingInterval.Milliseconds()
+	if c.pinged > now+pingBurstWindow.Milliseconds() {
 		c.session.Disconnect(session.TooManyPings)
 		return
 	}
 	if m.Op == wire.Ping {
 		c.pong = wire.AppendFrame(c.pong[:0], wire.Pong, m.Data)
 	}
-}
-
-// allow charges the ping rate limit and reports whether it is kept. One ping costs pingInterval.
-func (c *conn) allow(cost time.Duration) bool {
-	now := c.loop.server.cfg.Now().UnixMilli()
-	c.pinged = max(c.pinged, now) + cost.Milliseconds()
-	return c.pinged <= now+pingBurstWindow.Milliseconds()
 }
 
 // abort ignores whatever the client sends from now on, and gives it time to read the error.

@@ -79,3 +79,25 @@ func TestDeflate_RefusesBomb(t *testing.T) {
 		}
 	}
 }
+
+func TestDeflate_LimitSurvivesReconnect(t *testing.T) {
+	fx := newFixture(t)
+	sendBomb := func(user string) error {
+		send := fx.dialWithDeflate()
+		_, err := send(fmt.Sprintf(`"connect":{"token":%q}`, user))
+		if err == nil {
+			_, err = send(rpcWithText(strings.Repeat("a", wire.MaxSkippedBytes-100)))
+		}
+		return err
+	}
+	var err error
+	for i := 0; i < 50 && err == nil; i++ {
+		err = sendBomb("bob")
+	}
+	if !websocket.IsCloseError(err, int(session.TooManyRequests.Code)) {
+		t.Errorf("with one bomb per connection, the error is %v, want the close code %d", err, session.TooManyRequests.Code)
+	}
+	if err := sendBomb("ann"); err != nil {
+		t.Errorf("another user was refused: %v", err)
+	}
+}

@@ -29,6 +29,8 @@ type Server struct {
 	open      atomic.Int64  // number of open connections
 	longPolls *limiter.Pool // the part of open that AcquireLongPoll has added
 
+	decompression *limiter.Rate // see conn.nextInflated
+
 	addresses            *ratelimit.Addresses
 	unauthenticated      atomic.Int64 // number of unauthenticated connections
 	unauthenticatedBytes atomic.Int64 // bytes buffered for unauthenticated connections
@@ -68,7 +70,11 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.httpListener = newHTTPListener(s)
 	s.loops.Store(&[]*loop{})
-	s.longPolls = cfg.Hub.Requests.Tenants.Limiter().NewPool(limiter.Config{Name: "long_polls", Capacity: int64(cfg.MaxConnections / 2)})
+	limits := cfg.Hub.Requests.Tenants.Limiter()
+	s.decompression = limits.NewRate(limiter.Config{
+		Name: "decompression", Capacity: int64(cfg.Loops) * maxInflatedBytesPerLoop, PerAccount: maxInflatedBytesPerAccount,
+	})
+	s.longPolls = limits.NewPool(limiter.Config{Name: "long_polls", Capacity: int64(cfg.MaxConnections / 2)})
 	cfg.Hub.SetMaxConnections(cfg.MaxConnections)
 	cfg.Hub.SetFlusher(s)
 	return s, nil

@@ -63,7 +63,7 @@ func (m Message) CloseStatus() (code uint16, reason string) {
 }
 
 // A Decoder reassembles messages from a client's byte stream. It holds memory only while a fragmented
-// message is incomplete, up to the limit passed to Next. The zero value is ready to use.
+// message is incomplete, up to the limit passed to Next, or 256 KiB if it is compressed. The zero value is ready to use.
 type Decoder struct{ partial *partialMessage }
 
 // partialMessage is a message whose last fragment has not arrived.

@@ -68,7 +68,7 @@ func (c *Client) call(ctx context.Context, method api.MethodInfo, req, resp prot
 }
 
 func (c *Client) callSocket(ctx context.Context, method api.MethodInfo, req, resp proto.Message) error {
-	if ctx.Value(ownTraffic{}) == nil {
+	if ctx.Value(internalCallKey{}) == nil {
 		release := c.holdConnection()
 		defer release()
 	}

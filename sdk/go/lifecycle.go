@@ -51,8 +51,8 @@ type lifecycle struct {
 	cancelTransfers func()
 }
 
-// ownTraffic is a context key that distinguishes the SDK's requests from the app's.
-type ownTraffic struct{}
+// internalCallKey is a context key that distinguishes the SDK's requests from the app's.
+type internalCallKey struct{}
 
 // Reconnect replaces the connection at once, and resends the outbox. Call it when the device's network changes.
 // Running calls fail with [CodeOffline]. It does nothing while the client is disconnected in the background.
@@ -159,7 +159,7 @@ func (c *Client) onPing() {
 // after it. It reports false if the client has stopped.
 func (c *Client) nextAttempt() (context.Context, bool) {
 	for c.ctx.Err() == nil {
-		ctx, cancel := context.WithCancel(context.WithValue(c.ctx, ownTraffic{}, true))
+		ctx, cancel := context.WithCancel(context.WithValue(c.ctx, internalCallKey{}, true))
 		c.mu.Lock()
 		c.cancelAttempt()
 		c.cancelAttempt = cancel

@@ -14,9 +14,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gorilla/websocket"
+
 	"kith/actors/entity"
 	"kith/actors/limiter"
 	"kith/gateway/httpapi"
+	"kith/gateway/wire"
 	"kith/internal/cli"
 	"kith/internal/config"
 	"kith/internal/llm/fake"
@@ -233,6 +236,7 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.serial)) }},
 		"connections":           {request: connect, await: func() { must(fx.t, servertest.Receive(fx.t, connected)) }, perTenant: true},
 		"costly_media":          {request: fx.sendCostlyPhoto},
+		"decompression":         {request: fx.sendCompressed, perSecond: true},
 		"easemob_transfers":     fx.easemobUpload(),
 		"exports":               {request: fx.export},
 		"file_transfers":        {request: sendPhoto},
@@ -280,6 +284,28 @@ func (fx *poolFixture) connectAndFollow() error {
 	}
 	defer socket.Close()
 	return socket.Subscribe(fx.t.Context(), "p:bob")
+}
+
+// sendCompressed sends a request that decompresses to a hundred times its size.
+func (fx *poolFixture) sendCompressed() error {
+	url := "ws" + strings.TrimPrefix(fx.HTTPURL(), "http") + wire.SocketPath
+	ws, _, err := (&websocket.Dialer{EnableCompression: true}).Dial(url, nil)
+	must(fx.t, err)
+	defer ws.Close()
+	for _, command := range []string{
+		fmt.Sprintf(`{"connect":{"token":%q},"id":7}`, fx.DeviceToken(fx.t, "ann", "laptop", 0)),
+		`{"rpc":{"method":"Messages.Limits","data":{}},` + strings.Repeat(" ", 10_000) + `"id":7}`,
+	} {
+		err := ws.WriteMessage(websocket.TextMessage, []byte(command))
+		var reply []byte
+		for err == nil && !bytes.Contains(reply, []byte(`{"id":7`)) {
+			_, reply, err = ws.ReadMessage()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (fx *poolFixture) export() error {

@@ -8,8 +8,6 @@ import (
 	"log/slog"
 	"strings"
 
-	"golang.org/x/sync/semaphore"
-
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/limiter"
@@ -23,8 +21,12 @@ import (
 // ConsumerName is the name of the journal consumer that package automod declares.
 const ConsumerName = "content_review"
 
-// maxParallelReviews limits a tenant's concurrent requests to its classifier.
-const maxParallelReviews = 8
+const (
+	// maxParallelReviews limits a tenant's concurrent requests to its classifier.
+	maxParallelReviews = 8
+	// maxQueuedReviews limits a tenant's reviews that wait or run. The host retries the rest later.
+	maxQueuedReviews = 1024
+)
 
 // Deps holds the dependencies of a Service.
 type Deps struct {
@@ -47,14 +49,14 @@ type Service struct {
 type reviewer struct {
 	*moderation.Reviewer
 	err   error // why the Reviewer could not be built
-	slots *semaphore.Weighted
+	slots *limiter.Queue
 }
 
 // New returns a Service, which waits for Serve.
 func New(deps Deps) *Service {
 	return &Service{deps: deps, group: workgroup.New(deps.Log), reviewers: tenancy.NewSlot(func(t *tenancy.Tenant, _ *reviewer) *reviewer {
 		r, err := moderation.New(deps.Settings(t).Config(), deps.Pool, limiter.Party{Tenant: t.Number}) // The host retries.
-		return &reviewer{r, err, semaphore.NewWeighted(maxParallelReviews)}
+		return &reviewer{r, err, limiter.NewTenantQueue(limiter.Config{Capacity: maxQueuedReviews}, maxParallelReviews)}
 	})}
 }
 
@@ -98,10 +100,11 @@ func (s *Service) review(ctx context.Context, e entity.JournalEntry) error {
 	case r.err != nil:
 		return r.err
 	}
-	if err := r.slots.Acquire(ctx, 1); err != nil {
+	release, err := r.slots.Acquire(ctx, limiter.Party{Account: e.Ref.ID}) // Conversations take turns.
+	if err != nil {
 		return err
 	}
-	defer r.slots.Release(1)
+	defer release()
 	server := entity.Caller{Tenant: e.Ref.Tenant}
 	message, err := invoke.Call[*pb.ReviewTextResponse](ctx, s.node, s.deps.Registry, server, &pb.ReviewTextRequest{ConversationId: e.Ref.ID, Seq: e.Seq})
 	if err != nil || message.Text == "" {

@@ -33,10 +33,7 @@ const (
 	mailerGrace = 2 * time.Second
 )
 
-var (
-	errMailerStopped = errors.New("the server is shutting down")
-	errMailerBusy    = errors.New("too many emails are waiting for the SMTP server")
-)
+var errMailerStopped = errors.New("the server is shutting down")
 
 // A Mailer emails security notices to users' stored addresses. It is a journal consumer, so the host retries a
 // failed attempt with backoff, also after a restart.
@@ -49,8 +46,7 @@ type Mailer struct {
 
 // A mailQueue limits one tenant's concurrent emails.
 type mailQueue struct {
-	connections chan struct{}
-	queued      atomic.Int64
+	connections *limiter.Queue
 	failing     atomic.Bool // the last attempt failed; an outage is logged only once
 }
 
@@ -60,7 +56,7 @@ func NewMailer(log *slog.Logger) *Mailer {
 		if old != nil {
 			return old
 		}
-		return &mailQueue{connections: make(chan struct{}, maxNoticeConnections)}
+		return &mailQueue{connections: limiter.NewTenantQueue(limiter.Config{Capacity: maxQueuedNotices}, maxNoticeConnections)}
 	})}
 }
 
@@ -92,17 +88,12 @@ func (m *Mailer) enqueue(e entity.JournalEntry) error {
 		return nil
 	}
 	q := m.queues.Of(t)
-	defer q.queued.Add(-1)
-	if q.queued.Add(1) > maxQueuedNotices {
-		return errMailerBusy
+	release, err := q.connections.Acquire(m.group.Context(), limiter.Party{Account: e.Ref.ID})
+	if err != nil {
+		return err
 	}
-	select {
-	case q.connections <- struct{}{}:
-		defer func() { <-q.connections }()
-	case <-m.group.Context().Done():
-		return errMailerStopped
-	}
-	err := m.attempt(e)
+	defer release()
+	err = m.attempt(e)
 	if wasFailing := q.failing.Swap(err != nil); err != nil && !wasFailing {
 		m.service.Log.Warn("security notice was not emailed; retrying", "tenant", t.Name, "error", err)
 	}

@@ -290,8 +290,11 @@ func (v *request) acquireSlot(o *provider) (end func(), err error) {
 	ctx, cancel := context.WithTimeout(v.ctx, slotTimeout)
 	defer cancel()
 	end, err = o.slots.Acquire(ctx, limiter.PartyOf(v.caller))
+	if errors.Is(err, entity.ErrServerOverloaded) {
+		err = errTranslationServiceBusy.With(o.name)
+	}
 	if err != nil {
-		return nil, refundableError{errTranslationServiceBusy.With(o.name)}
+		return nil, refundableError{err}
 	}
 	return end, nil
 }
