@@ -37,6 +37,9 @@ func newAPNs(net *httpClient, c APNs) (*apns, error) {
 	if c.Sandbox {
 		a.url = apns2.HostDevelopment
 	}
+	if c.URL != "" {
+		a.url = c.URL
+	}
 	return a, nil
 }
 

@@ -3,6 +3,7 @@ package push
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 	"time"
 
@@ -38,6 +39,9 @@ type FCM struct {
 	KeyFile string `toml:"key_file"`
 	// Key is the key itself. Stored tenants use it instead of KeyFile.
 	Key string `toml:"-"`
+	// URL replaces Google's address, for a proxy or a load test. It must use HTTPS. It can be a private
+	// address, so stored tenants cannot set it. Default: https://fcm.googleapis.com.
+	URL string `toml:"url"`
 }
 
 // APNs holds an app's settings for the Apple Push Notification service.
@@ -53,6 +57,8 @@ type APNs struct {
 	Topic string `toml:"topic"`
 	// Sandbox sends to development builds of the app. Default: false.
 	Sandbox bool `toml:"sandbox"`
+	// URL replaces Apple's address, with the same rules as FCM.URL. Default: selected by Sandbox.
+	URL string `toml:"url"`
 }
 
 // Webhook configures a tenant's endpoint that relays notifications to devices. See outbound.Webhook for
@@ -85,12 +91,25 @@ func (c Config) Validate() error {
 	if a := c.APNs; a != (APNs{}) && (a.KeyFile+a.Key == "" || a.KeyID == "" || a.TeamID == "" || a.Topic == "") {
 		errs = append(errs, errors.New("apns needs key_file, key_id, team_id and topic"))
 	}
+	if f := c.FCM; f.URL != "" && f.KeyFile+f.Key == "" {
+		errs = append(errs, errors.New("fcm needs key_file"))
+	}
+	errs = append(errs, checkOrigin("fcm.url", c.FCM.URL), checkOrigin("apns.url", c.APNs.URL))
 	if err := c.Webhook.hook().Validate(); err != nil {
 		for line := range strings.Lines(err.Error()) {
 			errs = append(errs, errors.New("webhook."+strings.TrimSpace(line)))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// checkOrigin returns an error unless the setting is empty or an HTTPS origin.
+func checkOrigin(key, value string) error {
+	u, err := url.Parse(value)
+	if value == "" || err == nil && u.Hostname() != "" && value == "https://"+u.Host {
+		return nil
+	}
+	return fmt.Errorf("%s must have the form https://HOST or https://HOST:PORT", key)
 }
 
 // CheckFiles verifies that the key files are readable and valid. Errors start with the setting's key.

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -52,7 +53,7 @@ func newFCM(net *httpClient, c FCM) (*fcm, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &fcm{net: net, url: fcmURL, private: c.Key == "", refreshing: make(semaphore, 1)}
+	f := &fcm{net: net, url: cmp.Or(c.URL, fcmURL), private: c.Key == "", refreshing: make(semaphore, 1)}
 	a := &f.account
 	if json.Unmarshal(text, a) != nil || a.Project == "" || a.Email == "" {
 		return nil, errors.New("not a service account JSON key")
