@@ -21,6 +21,8 @@ func TestStoredTenant_RejectsBadSettings(t *testing.T) {
 		{"areas=/etc/passwd", "not a setting of a stored tenant"},
 		{"keys.hs256=/etc/passwd", "not a setting of a stored tenant"},
 		{"push.fcm.key_file=/etc/passwd", "not a setting of a stored tenant"},
+		{"push.fcm.url=https://10.0.0.1", "not a setting of a stored tenant"},
+		{"push.apns.url=https://10.0.0.1", "not a setting of a stored tenant"},
 		{"review.moderation.key_file=/etc/passwd", "not a setting of a stored tenant"},
 	} {
 		settings := map[string]string{"profile": DefaultProfile}
