@@ -35,7 +35,8 @@ type loginStats struct {
 
 // Connect measures server CPU per login, both for known devices without conversations and for returning
 // users who recover Plan.Dialogs conversations. Setup is not measured. In each round, a spawned server is
-// restarted to clear its caches, and then every user logs in twice: cold and warm.
+// restarted to clear its caches, and then every user logs in twice: cold and warm. The rounds are then
+// repeated with clients that sync instead of recovering, as the SDKs do.
 func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if p.Dialogs < 2 || p.Dialogs > MaxDialogs || p.Dialogs%2 != 0 || p.Users <= p.Dialogs {
 		return nil, exit.Errorf(exit.Usage, "--dialogs must be an even number between 2 and %d, and less than --users", MaxDialogs)
@@ -60,14 +61,9 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
-	var first, again [2]loginStats // 0: returning users; 1: users without conversations
-	for range p.Rounds {
-		if err := c.logAllIn(ctx, &first, s.Restart); err != nil {
-			return nil, err
-		}
-		if err := c.logAllIn(ctx, &again, nil); err != nil {
-			return nil, err
-		}
+	first, again, err := c.runRounds(ctx, c)
+	if err != nil {
+		return nil, err
 	}
 	rest, err := c.idleCores(ctx)
 	if err != nil {
@@ -75,11 +71,10 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	}
 	if p.Profile != "" { // Use an extra round: profiling costs CPU and needs a known duration.
 		extra := [2]loginStats{{took: first[0].took, profile: p.Profile + ".return"}, {took: first[1].took, profile: p.Profile + ".login"}}
-		if err := c.logAllIn(ctx, &extra, s.Restart); err != nil {
+		if err := c.logAllIn(ctx, c, &extra, s.Restart); err != nil {
 			return nil, err
 		}
 	}
-	p.Progress.Clear()
 	r = &Report{Parameters: p.parameters()}
 	r.Checked = []string{"Every returning user recovered all conversations from their saved positions."}
 	if s.Restart == nil {
@@ -91,18 +86,39 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 		goal = returnGoal
 	}
 	first[0].addTo(r, "return", fmt.Sprintf("reconnect with %d conversations", p.Dialogs), again[0], rest, goal)
+	if err := c.measureSDKReturns(ctx, r); err != nil {
+		return nil, err
+	}
+	p.Progress.Clear()
 	r.Versions, err = versions(ctx, s)
 	return r, err
 }
 
+// loginClients connects and disconnects the users of Connect.
+type loginClients interface {
+	// logIn connects Plan.Users users, starting at index first. It may record their latency in times.
+	logIn(ctx context.Context, first int, times *hdrhistogram.Histogram) error
+	// logOut disconnects all users.
+	logOut(ctx context.Context) error
+}
+
+// runRounds measures the logins of users with conversations (index 0) and without (index 1).
+func (pop *population) runRounds(ctx context.Context, clients loginClients) (cold, warm [2]loginStats, err error) {
+	for range pop.plan.Rounds {
+		if err := pop.logAllIn(ctx, clients, &cold, pop.server.Restart); err != nil {
+			return cold, warm, err
+		}
+		if err := pop.logAllIn(ctx, clients, &warm, nil); err != nil {
+			return cold, warm, err
+		}
+	}
+	return cold, warm, nil
+}
+
 // logAllIn disconnects all users, calls restart if it is not nil, and measures the logins of each half of
 // the users.
-func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, restart func(context.Context) error) error {
-	if err := pop.pool.do(ctx, func() {
-		for _, p := range pop.hosts {
-			pop.pool.reconnector.leave(p)
-		}
-	}); err != nil {
+func (pop *population) logAllIn(ctx context.Context, clients loginClients, halves *[2]loginStats, restart func(context.Context) error) error {
+	if err := clients.logOut(ctx); err != nil {
 		return err
 	}
 	if restart != nil {
@@ -116,7 +132,6 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 	}
 	for _, i := range []int{1, 0} {
 		half := &halves[i]
-		people := pop.hosts[i*pop.plan.Users:][:pop.plan.Users]
 		if half.times == nil {
 			half.times = simclient.NewHistogram()
 		}
@@ -126,14 +141,14 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 		if half.profile != "" {
 			work.Go(func() error { return pop.server.Profile(ctx, half.profile, half.took+time.Second) })
 		}
-		if err = pop.logIn(ctx, people, half.times); err == nil {
+		if err = clients.logIn(ctx, i*pop.plan.Users, half.times); err == nil {
 			after, err = pop.usageAfterPause(ctx)
 		}
 		if err := errors.Join(err, work.Wait()); err != nil {
 			return err
 		}
 		half.took = time.Since(began)
-		half.count = half.count + len(people)
+		half.count = half.count + pop.plan.Users
 		half.cpu = half.cpu + after.CPU - before.CPU
 		before = after
 	}
@@ -142,6 +157,9 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 
 // usageAfterPause gives the server time to finish asynchronous work, then returns its usage.
 func (pop *population) usageAfterPause(ctx context.Context) (Usage, error) {
+	if err := pop.plan.Barrier.Wait(ctx); err != nil {
+		return Usage{}, err
+	}
 	if err := pop.wait(ctx, pop.plan.Warmup, pop.plan.Progress.Running("waiting", pop.plan.Warmup, nil)); err != nil {
 		return Usage{}, err
 	}
@@ -164,8 +182,17 @@ func (pop *population) idleCores(ctx context.Context) (float64, error) {
 	return float64(after.CPU-before.CPU) / float64(time.Since(began)), nil
 }
 
+func (pop *population) logOut(ctx context.Context) error {
+	return pop.pool.do(ctx, func() {
+		for _, p := range pop.hosts {
+			pop.pool.reconnector.leave(p)
+		}
+	})
+}
+
 // logIn connects users and verifies that they recover all their conversations.
-func (pop *population) logIn(ctx context.Context, people []*simclient.User, times *hdrhistogram.Histogram) error {
+func (pop *population) logIn(ctx context.Context, first int, times *hdrhistogram.Histogram) error {
+	people := pop.hosts[first:][:pop.plan.Users]
 	if err := pop.pool.do(ctx, func() { pop.pool.logins = times }); err != nil {
 		return err
 	}

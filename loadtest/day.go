@@ -60,25 +60,39 @@ func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	var memberships [len(dayShares)][]*simclient.User
-	add := func(kind int, members []int) {
-		memberships[kind] = append(memberships[kind], l.addConversation(members, textOf(dayTexts[len(l.all)%len(dayTexts)])).Users...)
-	}
-	for _, pair := range ring(p.Users, friends) {
-		add(0, pair)
-	}
-	for i, size := range []int{family, club, p.Members} {
-		for members := range slices.Chunk(l.rng.Perm(p.Users), size) {
-			if len(members) > 2 { // A leftover pair may already have a direct conversation.
-				add(1+i, members)
-			}
-		}
-	}
+	memberships := l.addDayConversations()
 	for kind, share := range dayShares {
 		l.tasks = append(l.tasks, l.messageTask(share*float64(p.Rate), memberships[kind]))
 	}
 	l.tasks = append(append(l.tasks, l.browsingTasks()...), l.churnTask())
 	return l.run(ctx)
+}
+
+// Mix measures only the messages of Day, so it also runs against a Peer or the echo server.
+func Mix(ctx context.Context, s *Server, p Plan) (*Report, error) {
+	p.Reads = 0
+	p.Typing = 0
+	p.History = 0
+	p.Churn = 0
+	return Day(ctx, s, p)
+}
+
+// addDayConversations adds the conversations of Day, and returns their members in order, indexed like dayShares.
+func (a *activity) addDayConversations() (memberships [len(dayShares)][]*simclient.User) {
+	add := func(kind int, members []int) {
+		memberships[kind] = append(memberships[kind], a.addConversation(members, textOf(dayTexts[len(a.all)%len(dayTexts)])).Users...)
+	}
+	for _, pair := range ring(a.plan.Users, friends) {
+		add(0, pair)
+	}
+	for i, size := range []int{family, club, a.plan.Members} {
+		for members := range slices.Chunk(a.rng.Perm(a.plan.Users), size) {
+			if len(members) > 2 { // A leftover pair may already have a direct conversation.
+				add(1+i, members)
+			}
+		}
+	}
+	return memberships
 }
 
 // ring pairs every user with their nearest neighbors on a ring. each is the number of partners per user,

@@ -208,6 +208,7 @@ func merge(parts []commandResult) (sum commandResult) {
 			t := cmp.Or(sum.Schedule, &ScheduleReport{Kept: true})
 			sum.Schedule = &ScheduleReport{
 				Unsent: t.Unsent + s.Unsent, LateP99Ms: max(t.LateP99Ms, s.LateP99Ms), LateMaxMs: max(t.LateMaxMs, s.LateMaxMs), Kept: t.Kept && s.Kept,
+				WorstP99Ms: max(t.WorstP99Ms, s.WorstP99Ms),
 			}
 		}
 		if m := p.Moves; m != nil {

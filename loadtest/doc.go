@@ -7,6 +7,7 @@
 // time a message was due, which avoids coordinated omission.
 //
 // The clients share the machine with the server, so they all run on one event loop, without locks.
+// Only simulated phones (phone.go) have their own goroutines, because they use the Go SDK's transport.
 // If a load needs more sockets than one process may open, a leader (distributed.go, sockets.go)
 // directs several workers (worker.go).
 //

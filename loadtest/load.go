@@ -163,6 +163,10 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 		return nil, err
 	}
 	c := simclient.NewConversation(l.rules, 0, names)
+	l.all = []*simclient.Conversation{c}
+	if s.Token == nil { // Only Kith needs scripts.
+		return l.run(ctx)
+	}
 	c.SetID(id)
 	for _, person := range c.Users {
 		person.Script = []simclient.Step{l.connect()}
@@ -170,7 +174,6 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 			person.Script = append(person.Script, subscribe)
 		}
 	}
-	l.all = []*simclient.Conversation{c}
 	return l.run(ctx)
 }
 
@@ -193,8 +196,8 @@ const alreadySubscribed = 105
 // createAndJoinGroup creates a group and makes all users join it. They disconnect at once, so that
 // they do not receive the events of others joining.
 func createAndJoinGroup(ctx context.Context, s *Server, p Plan, names []string) (group uint64, err error) {
-	if s.Peer != nil {
-		return 0, nil // Peer.Prepare creates the group.
+	if s.Token == nil {
+		return 0, nil // Peer.Prepare or the echo server creates the group.
 	}
 	l, err := newLoad(s, p, p.Senders)
 	if err != nil {
@@ -331,11 +334,15 @@ func (l *load) connectAll(ctx context.Context) error {
 
 // drive starts sending and returns snapshots from the start and end of the measurement.
 func (l *load) drive(ctx context.Context) (before, after snapshot, err error) {
+	if err = l.plan.Barrier.Wait(ctx); err != nil {
+		return before, after, err
+	}
 	if l.rules.Open {
 		s := l.beginSchedule(ctx)
 		defer s.stop()
 		if before, after, err = l.measure(ctx, func() {
 			s.late.Reset()
+			l.rules.Times.Window = simclient.NewSlidingWindow(l.pool.now())
 			l.population.onMeasureStart()
 		}); err != nil {
 			return before, after, err

@@ -295,9 +295,16 @@ func TestEcho_ForwardsMessages(t *testing.T) {
 	}()
 	p := plan(20)
 	p.Codec = simclient.Echo{}
-	r, err := Direct(t.Context(), &Server{Address: <-at}, p)
+	server := &Server{Address: <-at}
+	r, err := Direct(t.Context(), server, p)
 	if err != nil || r.Sent == 0 || r.Sent != r.Delivered || r.Sent != r.Acked {
 		t.Errorf("%+v, %v", r, err)
+	}
+	p.Members = 10
+	p.Rate = 500
+	r, err = Mix(t.Context(), server, p)
+	if err != nil || r.Delivered <= r.Sent || r.Sent != r.Acked {
+		t.Errorf("Mix = %+v, %v; want several deliveries per message", r, err)
 	}
 	if err := errors.Join(end.Close(), <-over, until.Close()); err != nil {
 		t.Error(err)

@@ -7,7 +7,7 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// A Peer is a third-party server that Direct, Group and Idle can measure, using the codec simclient.Echo.
+// A Peer is a third-party server that Direct, Group, Mix and Idle can measure, using the codec simclient.Echo.
 // The implementations are in bench/peers.
 type Peer interface {
 	// Prepare creates accounts and groups, and sets each user's protocol. It is not measured.

@@ -44,6 +44,7 @@ type Plan struct {
 	Hasty       bool          // wait only briefly for an open loop's backlog to drain
 	Churn       int           // disconnects per second
 	Away        time.Duration // how long a disconnected user stays offline
+	Session     time.Duration // phones: how long a user stays connected, on average
 	Bystanders  int           // storm: users who stay connected
 	Rounds      int           // connect: login rounds
 	Reads       float64       // day: read receipts per message
@@ -59,6 +60,7 @@ type Plan struct {
 	Objective   slo.Objective // SLO that the run must meet
 	Profile     string        // optional output file for a server CPU profile (idle: heap profile)
 	Progress    *Progress     // nil for no progress
+	Barrier     *Barrier      // nil unless another load generator runs the same plan
 
 	timeout   time.Duration // minimum failover timeout; 0 means defaultTimeout
 	firstUser int           // index of this worker's first user
@@ -98,6 +100,7 @@ type Parameters struct {
 	Rate        int     `json:"rate,omitempty"`
 	Churn       int     `json:"churn,omitempty"`
 	AwayS       float64 `json:"away_s,omitempty"`
+	SessionS    float64 `json:"session_s,omitempty"`
 	Bystanders  int     `json:"bystanders,omitempty"`
 	Rounds      int     `json:"rounds,omitempty"`
 	Reads       float64 `json:"reads,omitempty"`
@@ -129,6 +132,7 @@ func (p Plan) parameters() Parameters {
 		Rate:        p.Rate,
 		Churn:       p.Churn,
 		AwayS:       p.Away.Seconds(),
+		SessionS:    p.Session.Seconds(),
 		Bystanders:  p.Bystanders,
 		Rounds:      p.Rounds,
 		Reads:       p.Reads,
@@ -194,6 +198,9 @@ func (p Plan) String() string {
 	}
 	if p.Away != 0 {
 		parts = append(parts, fmt.Sprint("away=", p.Away))
+	}
+	if p.Session != 0 {
+		parts = append(parts, fmt.Sprint("session=", p.Session))
 	}
 	if q.Encrypted {
 		parts = append(parts, "encrypted")

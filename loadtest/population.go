@@ -98,6 +98,9 @@ func (pop *population) run(ctx context.Context) (*Report, error) {
 // provision creates the users and conversations on the server, using temporary connections. The first
 // member creates each conversation, and then the remaining members join.
 func (pop *population) provision(ctx context.Context) error {
+	if pop.server.Token == nil { // The server is not Kith.
+		return pop.server.prepare(ctx, pop.hosts)
+	}
 	for _, p := range pop.hosts {
 		token, err := pop.server.Token(p.Name) // Sign now to avoid a CPU spike during mass reconnects.
 		if err != nil {
@@ -188,6 +191,9 @@ func as(p *simclient.User, s simclient.Step) simclient.Step {
 func (pop *population) connect(ctx context.Context) error {
 	if err := pop.pool.join(ctx, pop.server, pop.hosts, pop.plan.Progress.Stage("ramping up", len(pop.hosts))); err != nil {
 		return err
+	}
+	if pop.server.Token == nil { // Only Kith reports positions.
+		return nil
 	}
 	people := slices.DeleteFunc(pop.users(), func(p *simclient.User) bool { return p.Channel() == "" })
 	return pop.expect(ctx, "are still missing a conversation", func() int {

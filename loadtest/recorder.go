@@ -15,6 +15,9 @@ import (
 // and machine. Progress reports the phases, so workloads need no recording code. The methods of a nil
 // Recorder do nothing.
 type Recorder struct {
+	// SharedMachine omits the warnings about CPU contention, which is then expected. Set it before Finish.
+	SharedMachine bool
+
 	began   time.Time
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -70,7 +73,7 @@ func (r *Recorder) start(samplers ...func(context.Context)) {
 
 // unscrapedLoads lists the workloads that skip per-second scraping. A scrape allocates memory and costs the
 // server 2 ms of CPU, which would distort these light workloads.
-var unscrapedLoads = []string{"idle", "sockets", "connect", "push", "bots", "calls", "assistant"}
+var unscrapedLoads = []string{"idle", "sockets", "connect", "push", "phones", "bots", "calls", "assistant"}
 
 // Watch sets the server to monitor. By default, the server is assumed to run in this process.
 func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
@@ -174,7 +177,9 @@ func (r *Recorder) Finish(report *Report) {
 	report.Phases = r.phases
 	report.Series = series
 	report.around = append(summary(report.Record), r.use.Figures()...)
-	report.Warnings = append(report.Warnings, r.use.Warnings()...)
+	if !r.SharedMachine {
+		report.Warnings = append(report.Warnings, r.use.Warnings()...)
+	}
 }
 
 // end stops recording, and returns the series that have points.

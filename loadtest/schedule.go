@@ -63,6 +63,8 @@ type ScheduleReport struct {
 	LateP99Ms float64 `json:"late_p99_ms"` // load generator lag, which the latencies include
 	LateMaxMs float64 `json:"late_max_ms"`
 	Kept      bool    `json:"kept"` // p99 lag was at most 10 ms
+
+	WorstP99Ms float64 `json:"worst_p99_ms,omitempty"` // highest p99 delivery latency of any 10 seconds
 }
 
 // addTo adds the schedule metrics to r. s may be nil.
@@ -75,6 +77,9 @@ func (s *ScheduleReport) addTo(r *Report) {
 	r.More.Row("load generator lag",
 		result.Fact("late_p99", "p99", s.LateP99Ms, result.Milliseconds),
 		result.Fact("late_max", "max", s.LateMaxMs, result.Milliseconds))
+	if s.WorstP99Ms > 0 {
+		r.More.Row("worst 10 seconds", result.Cost("worst_p99", "delivery p99", s.WorstP99Ms, result.Milliseconds))
+	}
 	if !s.Kept {
 		r.Warnings = append(r.Warnings, "The load generator fell behind schedule. Latencies include this lag, so the server may be faster than reported.")
 	}
@@ -225,6 +230,7 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) err
 		rest := l.rules.Times.Take()
 		last.times.Acked.Merge(rest.Acked)
 		last.times.Delivered.Merge(rest.Delivered)
+		r.WorstP99Ms = float64(l.rules.Times.Window.WorstP99()) / 1e3
 		r.LateP99Ms = float64(s.late.ValueAtQuantile(99)) / 1e3
 		r.LateMaxMs = float64(s.late.Max()) / 1e3
 		r.Kept = r.LateP99Ms <= float64(onScheduleLag.Milliseconds())

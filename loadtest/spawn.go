@@ -39,6 +39,7 @@ type Child struct {
 	input    io.Closer
 	dir      string // contains its store; Stop deletes it
 	settings []string
+	tlsArgs  []string // the result of certify
 	grown    []*Child // the other nodes of its cluster, and its gateways
 	voters   int      // of each replica set; 0 before Grow
 }
@@ -156,8 +157,12 @@ func (c *Child) serve(ctx context.Context) error {
 	return nil
 }
 
-// certify creates a self-signed certificate and returns the server arguments that use it.
+// certify creates a self-signed certificate and returns the server arguments that use it. A restart keeps the
+// certificate, because TLS tickets depend on it.
 func (c *Child) certify() (args []string, err error) {
+	if c.tlsArgs != nil {
+		return c.tlsArgs, nil
+	}
 	cert, key, err := certs.SelfSigned(tokenTTL)
 	if err != nil {
 		return nil, err
@@ -169,6 +174,7 @@ func (c *Child) certify() (args []string, err error) {
 		}
 		args = append(args, "--set", "tls."+name+"="+file)
 	}
+	c.tlsArgs = args
 	return args, nil
 }
 

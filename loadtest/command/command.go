@@ -2,6 +2,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"os"
 
@@ -18,7 +19,10 @@ type commandLine struct {
 	Version kong.VersionFlag `help:"Print the version."`
 }
 
-// kithPath is the value of --kith, or "" if kith-load was started directly.
+// envServer names the server that --spawn starts. It overrides --kith.
+const envServer = "KITH_LOAD_SERVER"
+
+// kithPath is the value of envServer or --kith, or "" if neither is set.
 var kithPath string
 
 // Main runs `kith-load [--kith PATH] COMMAND [FLAGS]`, where PATH is the server that --spawn starts. On error, it
@@ -29,7 +33,15 @@ func Main() {
 		kithPath = args[1]
 		args = args[2:]
 	}
+	kithPath = cmp.Or(takeEnv(envServer), kithPath)
 	cli.Run(new(commandLine), append([]string{"load"}, args...), func(err error) int { return int(exitCode(err)) })
+}
+
+// takeEnv returns an environment variable and unsets it, because the server rejects unknown KITH_* variables.
+func takeEnv(name string) string {
+	value := os.Getenv(name)
+	_ = os.Unsetenv(name) // It cannot fail on Unix.
+	return value
 }
 
 // kithProgram returns the path of the server's executable.

@@ -30,12 +30,14 @@ type LoadCmd struct {
 	Compare   LoadCompareCmd   `cmd:"" passthrough:"" help:"Benchmark Kith against other servers. See kith load compare --help."`
 	Capacity  LoadCapacityCmd  `cmd:"" help:"Find the highest rate at which a scenario meets its SLO."`
 	Diff      LoadDiffCmd      `cmd:"" help:"Compare two saved results."`
+	AB        LoadABCmd        `cmd:"" name:"ab" help:"Compare two server binaries by running a workload against both at the same time."`
 	Show      LoadShowCmd      `cmd:"" help:"Show a saved result, or convert it to HTML or CSV."`
 
 	Direct    LoadDirectCmd    `cmd:"" help:"Measure direct messaging between pairs of users."`
 	Group     LoadGroupCmd     `cmd:"" help:"Measure message fan-out in one group."`
 	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" help:"Measure direct messaging while users connect and disconnect."`
 	Day       LoadDayCmd       `cmd:"" set:"rate=500" help:"Measure a mixed workload of messages, read receipts, typing, history and reconnects."`
+	Phones    LoadPhonesCmd    `cmd:"" help:"Measure the day workload on phones, with TLS, short sessions and push notifications."`
 	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"Measure a reconnect storm while other users keep sending messages."`
 	Connect   LoadConnectCmd   `cmd:"" help:"Measure connection setup, with and without conversations to recover."`
 	Idle      LoadIdleCmd      `cmd:"" help:"Measure server memory per idle connection."`

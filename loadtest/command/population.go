@@ -28,7 +28,11 @@ func (LoadConnectCmd) Help() string {
 Users and conversations are created before the measurement. Each login covers connecting, authenticating and
 receiving the positions of all conversations. With --spawn, the server restarts before each round. The exit
 code is 1 if a conversation is not recovered. --profile FILE adds a round and writes FILE.login and
-FILE.return.`
+FILE.return.
+
+The rounds are then repeated as the SDKs return: with lazy_channels, an incremental Dialogs.Sync and, with
+--tls, a resumed session. sdk_return_ratio compares a return with --dialogs chats to one with none. These
+rounds always use protobuf over WebSocket. Their profiles are FILE.sdk-return and FILE.sdk-return-again.`
 }
 
 // Run implements `kith load connect`.

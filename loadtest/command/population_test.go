@@ -120,7 +120,10 @@ func TestLoadConnect_RestartsBeforeEachRound(t *testing.T) {
 		return nil
 	}
 	figure := runShortLoad(t, server, "connect", loadtest.Connect, "--users=5", "--dialogs=4", "--rounds=2")
-	if figure("logins") != 10 || figure("returns") != 10 || figure("return_p99") == 0 || restarts != 2 {
-		t.Errorf("%v logins and %v returns after %d restarts, want 10, 10 and 2", figure("logins"), figure("returns"), restarts)
+	if figure("logins") != 10 || figure("returns") != 10 || figure("return_p99") == 0 || restarts != 4 {
+		t.Errorf("%v logins and %v returns after %d restarts, want 10, 10 and 4", figure("logins"), figure("returns"), restarts)
+	}
+	if got := figure("sdk_returns"); got != 40 {
+		t.Errorf("sdk_returns = %v, want 40: 10 users, cold and warm, in 2 rounds", got)
 	}
 }

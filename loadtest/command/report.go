@@ -42,6 +42,9 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	if plan.Objective, err = slo.Parse(c.SLO); err != nil {
 		return err
 	}
+	if plan.Barrier, err = inheritedBarrier(); err != nil {
+		return err
+	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 	out, err := prepareResults(nil, c.JSON, c.CSV, c.HTML)
@@ -82,6 +85,7 @@ func isTerminal(f *os.File) bool {
 // recorded runs a plan once and adds the time series, flags and machine details to its report.
 func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun) (*loadtest.Report, error) {
 	p.Progress = &loadtest.Progress{Recorder: loadtest.Record()}
+	p.Progress.Recorder.SharedMachine = p.Barrier != nil
 	if !c.NoProgress && isTerminal(os.Stderr) {
 		p.Progress.Out = os.Stderr
 	}

@@ -1,27 +1,29 @@
 // Package echo measures the minimum cost of a message on this machine's sockets. Its server only
-// forwards each message to the other user of a pair and acknowledges it. Any additional cost of a
-// real server is that server's own.
+// forwards each message to the other members of its conversation and acknowledges it, optionally
+// after an fsync. Any additional cost of a real server is that server's own.
 //
 // A frame is its length (2 bytes, counting what follows), its kind (1 byte) and the
 // payload. All numbers are big endian.
 package echo
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"slices"
 
 	"github.com/panjf2000/gnet/v2"
 )
 
 // Frame types, with their payload layouts in bytes.
 const (
-	Hello   = 'h' // pair(4) side(1), from a client; the reply is an empty Hello
-	Message = 'm' // number(8) text, from a client
-	Told    = 't' // seq(8) text, to the other user of the pair; each direction has its own seqs
+	Hello   = 'h' // conversation(4) for each membership, from a client; the reply is an empty Hello
+	Message = 'm' // number(8) conversation(4) text, from a client
+	Told    = 't' // seq(8) conversation(4) text, to the other members
 	Done    = 'd' // number(8) seq(8), to the sender
 )
 
@@ -31,8 +33,8 @@ const (
 	HeadBytes = lengthBytes + 1
 	// NumberBytes is the size of a message number or seq.
 	NumberBytes = 8
-
-	helloBytes = 4 + 1
+	// ConversationBytes is the size of a conversation ID.
+	ConversationBytes = 4
 )
 
 // AppendHeader appends the header of a frame with a payload of size bytes.
@@ -53,37 +55,35 @@ func NextFrame(b []byte) (kind byte, rest []byte, size int) {
 	return b[lengthBytes], b[HeadBytes:size], size
 }
 
-// AppendHello appends the first frame of a connection.
-func AppendHello(dst []byte, pair uint32, side byte) []byte {
-	return append(binary.BigEndian.AppendUint32(AppendHeader(dst, Hello, helloBytes), pair), side)
-}
-
-// A server holds the pairs. One event loop serves all of them, so it needs no locks.
+// A server holds the conversations. One event loop serves all of them, so it needs no locks.
 type server struct {
 	gnet.BuiltinEventEngine
-	pairs map[uint32]*pair
-	log   *os.File // nil unless messages are synced
+	conversations map[uint32]*conversation
+	log           *os.File // nil unless messages are synced
+
+	batch     []byte      // the Told frames since the last commit
+	pending   []*userConn // connections with output for the next commit
+	scheduled bool        // a commit is queued on the event loop
 }
 
-// A pair is the connections of two users. A connection is nil until its user has connected.
-type pair struct{ conns [2]*userConn }
+type conversation struct {
+	members []*userConn
+	seq     uint64 // of the last message
+}
 
-// userConn is the connection of one user of a pair.
+// userConn is the connection of one user.
 type userConn struct {
-	conn gnet.Conn
-	pair *pair
-	side byte
-	seq  uint64 // seq of this user's last message
-
-	done, told []byte // acks and deliveries buffered during a read
+	conn gnet.Conn // nil after it closes
+	out  []byte    // acks and deliveries for the next commit
 }
 
 // Serve listens on a free loopback port and passes the address to ready. It returns when until reaches
 // EOF, so that the server never outlives its parent process.
 //
-// If syncDir is not empty, each read's messages are appended to a file there and synced before they are forwarded.
+// If syncDir is not empty, messages are appended to a file there and synced before they are forwarded or
+// acknowledged. Messages that are readable at the same time share one fsync, and one write to each recipient.
 func Serve(ready func(address string) error, until io.Reader, syncDir string) (err error) {
-	s := &server{pairs: map[uint32]*pair{}}
+	s := &server{conversations: map[uint32]*conversation{}}
 	if syncDir != "" {
 		if s.log, err = os.CreateTemp(syncDir, "kith-echo-"); err != nil {
 			return err
@@ -140,10 +140,14 @@ func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 		}
 		taken += size
 		switch {
-		case kind == Hello && me == nil && len(rest) == helloBytes && rest[4] < 2:
-			me = s.assign(c, rest)
-		case kind == Message && me != nil && len(rest) >= NumberBytes:
-			me.forward(rest)
+		case kind == Hello && me == nil && len(rest)%ConversationBytes == 0:
+			me = s.join(c, rest)
+		case kind == Message && me != nil && len(rest) >= NumberBytes+ConversationBytes:
+			to := s.conversations[binary.BigEndian.Uint32(rest[NumberBytes:])]
+			if to == nil {
+				return gnet.Close
+			}
+			s.forward(me, to, rest)
 		default:
 			return gnet.Close
 		}
@@ -151,54 +155,87 @@ func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 	if _, err := c.Discard(taken); err != nil {
 		return gnet.Close
 	}
-	if me == nil || s.persist(me.told) != nil || me.flush() != nil {
-		return gnet.Close
+	if s.log == nil {
+		s.commit()
+	} else if !s.scheduled {
+		// The loop runs tasks after it has read all ready sockets, so this batches without a timer.
+		if err := c.EventLoop().Execute(context.Background(), s); err != nil {
+			return gnet.Close
+		}
+		s.scheduled = true
 	}
 	return gnet.None
 }
 
-// persist makes messages durable, if the server has a log.
-func (s *server) persist(messages []byte) error {
-	if s.log == nil || len(messages) == 0 {
-		return nil
+// OnClose implements gnet.EventHandler.
+func (s *server) OnClose(c gnet.Conn, _ error) gnet.Action {
+	if me, ok := c.Context().(*userConn); ok {
+		me.conn = nil
 	}
-	_, err := s.log.Write(messages)
-	return errors.Join(err, s.log.Sync())
+	return gnet.None
 }
 
-// assign attaches a connection to the pair named in its Hello frame.
-func (s *server) assign(c gnet.Conn, hello []byte) *userConn {
-	number := binary.BigEndian.Uint32(hello)
-	side := hello[4]
-	p := s.pairs[number]
-	if p == nil {
-		p = &pair{}
-		s.pairs[number] = p
+// Run implements gnet.Runnable. It runs a scheduled commit.
+func (s *server) Run(context.Context) error {
+	s.scheduled = false
+	s.commit()
+	return nil
+}
+
+// join adds a connection to the conversations named in its Hello frame.
+func (s *server) join(c gnet.Conn, hello []byte) *userConn {
+	me := &userConn{conn: c}
+	for field := range slices.Chunk(hello, ConversationBytes) {
+		id := binary.BigEndian.Uint32(field)
+		if s.conversations[id] == nil {
+			s.conversations[id] = &conversation{}
+		}
+		s.conversations[id].members = append(s.conversations[id].members, me)
 	}
-	me := &userConn{conn: c, pair: p, side: side, done: AppendHeader(nil, Hello, 0)}
-	p.conns[side] = me
 	c.SetContext(me)
+	s.queue(me, AppendHeader(nil, Hello, 0))
 	return me
 }
 
-// forward buffers the ack and the delivery of message m.
-func (me *userConn) forward(m []byte) {
-	me.seq++
-	me.done = append(AppendHeader(me.done, Done, 2*NumberBytes), m[:NumberBytes]...)
-	me.done = binary.BigEndian.AppendUint64(me.done, me.seq)
-	me.told = binary.BigEndian.AppendUint64(AppendHeader(me.told, Told, len(m)), me.seq)
-	me.told = append(me.told, m[NumberBytes:]...)
+// forward buffers the deliveries and the ack of message m. Deliveries go first, because delivery latency is the
+// main metric.
+func (s *server) forward(from *userConn, to *conversation, m []byte) {
+	to.seq++
+	start := len(s.batch)
+	s.batch = binary.BigEndian.AppendUint64(AppendHeader(s.batch, Told, len(m)), to.seq)
+	s.batch = append(s.batch, m[NumberBytes:]...)
+	for _, member := range to.members {
+		if member != from {
+			s.queue(member, s.batch[start:])
+		}
+	}
+	var buffer [HeadBytes + 2*NumberBytes]byte
+	ack := append(AppendHeader(buffer[:0], Done, 2*NumberBytes), m[:NumberBytes]...)
+	s.queue(from, binary.BigEndian.AppendUint64(ack, to.seq))
 }
 
-// flush writes the buffered output. Deliveries go first, because delivery latency is the main metric.
-func (me *userConn) flush() (err error) {
-	if other := me.pair.conns[1-me.side]; other != nil && len(me.told) > 0 {
-		_, err = other.conn.Write(me.told)
+func (s *server) queue(to *userConn, frame []byte) {
+	if len(to.out) == 0 {
+		s.pending = append(s.pending, to)
 	}
-	if err == nil && len(me.done) > 0 {
-		_, err = me.conn.Write(me.done)
+	to.out = append(to.out, frame...)
+}
+
+// commit syncs the batch, if the server has a log, and then writes the buffered output. A disk failure stops the
+// process.
+func (s *server) commit() {
+	if s.log != nil && len(s.batch) > 0 {
+		_, err := s.log.Write(s.batch)
+		if err := errors.Join(err, s.log.Sync()); err != nil {
+			panic(fmt.Errorf("write the echo server's log: %w", err))
+		}
 	}
-	me.done = me.done[:0]
-	me.told = me.told[:0]
-	return err
+	for _, user := range s.pending {
+		if user.conn != nil {
+			_, _ = user.conn.Write(user.out) // A failed write closes the connection, which the client reports.
+		}
+		user.out = user.out[:0]
+	}
+	s.batch = s.batch[:0]
+	s.pending = s.pending[:0]
 }

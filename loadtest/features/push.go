@@ -139,6 +139,9 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 			return err
 		}
 	}
+	if err := l.plan.Barrier.Wait(ctx); err != nil {
+		return err
+	}
 	l.disconnect(2 * users)
 	return loadtest.Sleep(ctx, l.plan.Warmup)
 }
@@ -189,6 +192,9 @@ func (l *pushLoad) disconnect(people int) {
 
 // measure runs the given number of rounds for plan.Users recipients, starting at index first.
 func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int) (err error) {
+	if err := l.plan.Barrier.Wait(ctx); err != nil {
+		return err
+	}
 	before, _, err := l.server.UsageOfAll(ctx)
 	if err != nil {
 		return err

@@ -185,7 +185,12 @@ func align(text *strings.Builder, lines [][]string) {
 		}
 	}
 	for _, c := range lines {
-		line := fmt.Sprintf("  %-*s  %*s  %*s  %*s  %s", widths[0], c[0], widths[1], c[1], widths[2], c[2], widths[3], c[3], c[4])
+		line := fmt.Sprintf("  %-*s", widths[0], c[0])
+		last := len(c) - 1
+		for i := 1; i < last; i++ {
+			line += fmt.Sprintf("  %*s", widths[i], c[i])
+		}
+		line += "  " + c[last]
 		fmt.Fprintln(text, strings.TrimRight(line, " "))
 	}
 }

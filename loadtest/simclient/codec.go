@@ -75,12 +75,13 @@ type Message struct {
 
 // Numbered returns the frame of the nth message. It is valid until the next call.
 func (m *Message) Numbered(n uint64) []byte {
+	number := n*(1+m.others) + m.membership
 	if m.peer != nil {
-		m.frame = m.peer.AppendMessage(m.frame[:0], n, m.Text)
+		m.frame = m.peer.AppendMessage(m.frame[:0], number, m.Text)
 		return m.frame
 	}
 	m.randomize(n)
-	m.put(m.id, FirstID+n*(1+m.others)+m.membership)
+	m.put(m.id, FirstID+number)
 	for i := len(m.request) - 1; i >= 0; i, n = i-1, n>>4 {
 		m.request[i] = "0123456789abcdef"[n&15]
 	}

@@ -5,7 +5,8 @@ package simclient
 type PeerProtocol interface {
 	// Hello returns the client's handshake. It is called again for each login retry.
 	Hello() []byte
-	// AppendMessage appends the frame of the user's nth message, counting from 0.
+	// AppendMessage appends the frame of the user's message number n. If the user has k conversations,
+	// it is message n/k of conversation n%k, in the order of User.Memberships. Both count from 0.
 	AppendMessage(dst []byte, n uint64, text []byte) []byte
 	// Read reads the first frame of b. n is 0 if b does not hold a whole frame.
 	Read(b []byte, e PeerHandler) (n int, err error)
@@ -18,7 +19,7 @@ type PeerHandler interface {
 	Send(b []byte)
 	// Ready is called once, when the user is signed in and subscribed.
 	Ready() error
-	// Acked is called when the server has accepted the user's nth message.
+	// Acked is called when the server has accepted the user's message number n.
 	Acked(n uint64) error
 	// Received is called for each message that arrives.
 	Received(text []byte) error
@@ -29,9 +30,11 @@ type PeerHandler interface {
 // checks only per-sender order.
 func (u *User) UseProtocol(f PeerProtocol, hearOwn bool) {
 	u.Script = nil
-	u.peer = &peerAdapter{protocol: f, user: u}
-	u.conversation.channel = ""
-	u.conversation.Checker.WithoutSeqs(hearOwn)
+	adapter := &peerAdapter{protocol: f, user: u}
+	for _, membership := range u.Memberships() {
+		membership.peer = adapter
+		membership.conversation.Checker.WithoutSeqs(hearOwn)
+	}
 }
 
 // peerAdapter implements Codec and PeerHandler for a PeerProtocol.
@@ -59,4 +62,18 @@ func (a *peerAdapter) Ready() error { return a.user.Greeted() }
 
 func (a *peerAdapter) Acked(n uint64) error { return a.user.Acked(uint32(FirstID+n), anySeq) }
 
-func (a *peerAdapter) Received(text []byte) error { return a.user.Received(nil, anySeq, orEmpty(text)) }
+// Received passes text to the conversation that it names. If the user is not a member, the oracle of the user's
+// first conversation reports it.
+func (a *peerAdapter) Received(text []byte) error {
+	to := a.user
+	if a.user.memberships != nil {
+		number, _, _, _ := to.conversation.config.Signer.Verify(text) // The oracle reports an invalid text.
+		for _, membership := range a.user.memberships {
+			if membership.conversation.number == number {
+				to = membership
+			}
+		}
+	}
+	to.heard(anySeq, orEmpty(text), a.user.now)
+	return nil
+}

@@ -27,8 +27,8 @@ const (
 	textText                              = 1
 	contentEncrypted, encryptedCiphertext = 16, 1
 
-	// messageSent is the number of the event MessageSent.
-	messageSent = 0x10
+	// MessageSent is the number of the event MessageSent.
+	MessageSent = 0x10
 )
 
 var errCut = errors.New("truncated message from the server")
@@ -198,7 +198,7 @@ func readPublication(channel, b []byte, h Handler) error {
 		b = rest
 	}
 	kind, err := find(event, eventType)
-	if err != nil || kind.n != messageSent {
+	if err != nil || kind.n != MessageSent {
 		return errors.Join(err, h.Received(channel, seq, nil))
 	}
 	text, err := within(event, eventBody, sentContent, contentText, textText)

@@ -16,10 +16,13 @@ import (
 type Times struct {
 	Acked, Delivered *hdrhistogram.Histogram
 	Lately           *hdrhistogram.Histogram // delivery latency since the last sample; ignored by Take
+	Window           *SlidingWindow          // delivery latency; nil until an open loop is measured
 }
 
 // NewTimes returns empty histograms.
-func NewTimes() *Times { return &Times{NewHistogram(), NewHistogram(), NewHistogram()} }
+func NewTimes() *Times {
+	return &Times{Acked: NewHistogram(), Delivered: NewHistogram(), Lately: NewHistogram()}
+}
 
 // NewHistogram returns a histogram for latencies from 1 µs to 1 minute, with 0.1% precision.
 func NewHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
@@ -85,6 +88,9 @@ func NewConversation(r *Config, n int, names []string) *Conversation {
 	c.Checker = oracle.NewChecker(r.Signer, oracle.Config{
 		Number: n, Members: len(names), Senders: r.Senders, InFlight: places, HearOwn: r.Codec.Echoes(),
 	})
+	if _, ok := r.Codec.(Echo); ok {
+		c.useEcho()
+	}
 	for i, name := range names {
 		c.Users = append(c.Users, &User{Name: name, conversation: c, member: i})
 	}
@@ -109,8 +115,14 @@ func ChannelOf(id uint64) string { return "c:" + strconv.FormatUint(id, 10) }
 // ID returns the server-assigned conversation ID.
 func (c *Conversation) ID() uint64 { return c.id }
 
+// Number returns the conversation's index within the run.
+func (c *Conversation) Number() int { return c.number }
+
 // Channel returns the conversation's channel.
 func (c *Conversation) Channel() string { return c.channel }
+
+// NewText returns an unsigned text of the conversation's message size.
+func (c *Conversation) NewText() []byte { return []byte(filler(c.config.TextBytes)) }
 
 // Senders returns the users who send.
 func (c *Conversation) Senders() []*User { return c.Users[:c.config.Senders] }
@@ -413,5 +425,6 @@ func (u *User) heard(seq uint64, text []byte, now int64) {
 	if t := c.config.Times; ok && t != nil && at >= u.since {
 		Record(t.Delivered, now-at)
 		Record(t.Lately, now-at)
+		t.Window.Record(now, now-at)
 	}
 }
