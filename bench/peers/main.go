@@ -25,9 +25,9 @@ import (
 )
 
 type commandLine struct {
-	Out     string   `placeholder:"NAME" help:"Also write NAME.md, NAME.json and NAME.svg."`
+	Out     string   `placeholder:"NAME" help:"Also write NAME.md, NAME.json, NAME.svg and NAME-mix.svg."`
 	Servers []string `placeholder:"KEY" help:"Servers to test: ${servers}. Default: all installed servers."`
-	Loads   []string `placeholder:"KEY" help:"Workloads to run: steady, direct-1, direct-8, group, idle."`
+	Loads   []string `placeholder:"KEY" help:"Workloads to run: mix, steady, direct-1, direct-8, group, idle."`
 	Dir     string   `type:"existingdir" placeholder:"DIR" help:"Directory for the servers' data, on the disk under test. Default: the system's temporary directory."`
 	Kith    string   `default:"kith" placeholder:"PROGRAM" help:"Kith binary to test. Default: the binary that started this command."`
 	compare.Sizes
@@ -103,6 +103,9 @@ func save(name string, c *compare.Comparison) error {
 		return nil
 	}
 	text, err := json.MarshalIndent(c, "", "  ")
+	if mix := c.MixSVG(); mix != nil {
+		err = errors.Join(err, os.WriteFile(name+"-mix.svg", mix, 0o644))
+	}
 	return errors.Join(err, os.WriteFile(name+".json", append(text, '\n'), 0o644),
 		os.WriteFile(name+".md", c.Markdown(), 0o644), os.WriteFile(name+".svg", c.SVG(), 0o644))
 }

@@ -25,11 +25,12 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	name := filepath.Join(t.TempDir(), "result")
 	out := &bytes.Buffer{}
-	args := strings.Fields("--rounds 1 --loads steady,direct-8,group,idle --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6")
+	args := strings.Fields("--rounds 1 --loads mix,steady,direct-8,group,idle --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6" +
+		" --mix-users 10 --mix-rate 100 --mix-warmup 0s")
 	// A busy machine may deliver nothing in a short round.
 	for _, duration := range []string{"300ms", "3s", "30s"} {
 		out.Reset()
-		err = run(t.Context(), append(args, "--duration", duration, "--kith", kith, "--out", name), out, io.Discard)
+		err = run(t.Context(), append(args, "--duration", duration, "--mix-duration", duration, "--kith", kith, "--out", name), out, io.Discard)
 		if !strings.Contains(out.String(), "server stalled") {
 			break
 		}
@@ -41,8 +42,8 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 	if err := json.Unmarshal(read(t, name+".json"), &c); err != nil {
 		t.Fatal(err)
 	}
-	if len(c.Entries) != 3 || len(c.Entries[0].Outcomes) != 4 || len(c.Entries[1].Outcomes) != 2 {
-		t.Fatalf("the comparison is\n%s\nwant Kith with all loads, and the echoes with two", out)
+	if len(c.Entries) != 3 || len(c.Entries[0].Outcomes) != 5 || len(c.Entries[1].Outcomes) != 4 || len(c.Entries[2].Outcomes) != 2 {
+		t.Fatalf("the comparison is\n%s\nwant Kith with all loads, the floor with four, and the bare echo with two", out)
 	}
 	for _, e := range c.Entries {
 		for load, o := range e.Outcomes {
@@ -51,7 +52,7 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 			}
 		}
 	}
-	for file, want := range map[string]string{".md": "- mosquitto was skipped: mosquitto is not in PATH.", ".svg": "bare echo"} {
+	for file, want := range map[string]string{".md": "- mosquitto was skipped: mosquitto is not in PATH.", ".svg": "bare echo", "-mix.svg": "Kith"} {
 		if got := read(t, name+file); !bytes.Contains(got, []byte(want)) {
 			t.Errorf("%s =\n%s\nwant %q in it", file, got, want)
 		}
@@ -95,6 +96,7 @@ func read(t *testing.T, file string) []byte {
 func TestCompare_RejectsBadFlagsBeforeStarting(t *testing.T) {
 	for args, want := range map[string]exit.Code{
 		"--servers kith,nuts": exit.Usage, "--loads direct": exit.Usage, "--users 3": exit.Usage, "--rounds 0": exit.Usage,
+		"--mix-users 4": exit.Usage, "--mix-rate 0": exit.Usage, "--mix-duration 0s": exit.Usage,
 		"--servers kith --kith /no/such/program": exit.Usage, "--connections 10000000": exit.Machine, "--out /no/such/folder/x": exit.Result,
 	} {
 		var out bytes.Buffer

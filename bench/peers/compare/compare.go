@@ -50,9 +50,10 @@ type SkippedServer struct {
 // discarded so that they cannot be mistaken for a valid result.
 type Outcome struct {
 	Failed   string           `json:"failed,omitempty"`
+	Behind   string           `json:"behind,omitempty"` // how the server fell behind the schedule, if it did
 	Medians  []Spread         `json:"medians,omitempty"`
 	Rounds   []result.Figures `json:"rounds,omitempty"`
-	Warnings []string         `json:"warnings,omitempty"` // about CPU contention
+	Warnings []string         `json:"warnings,omitempty"` // about CPU contention and load generator lag
 
 	err error
 }
@@ -101,6 +102,9 @@ func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, pr
 				}
 			}
 		}
+		if l.Key == mixKey {
+			c.addFloorRatios(l)
+		}
 	}
 	return c, nil
 }
@@ -119,7 +123,7 @@ func (c *Comparison) Err() error {
 
 // round runs one round of l and returns a short summary, or "" if the round is skipped.
 func (e *Entry) round(ctx context.Context, l Load, dir string) string {
-	if e.OnlyPairs && l.plan.Users == 0 {
+	if slices.Contains(e.Unsupported, l.plan.Kind) {
 		return ""
 	}
 	o := cmp.Or(e.Outcomes[l.Key], &Outcome{})
@@ -138,10 +142,14 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 	use.Add(before, machine.TakeSnapshot(), nil)
 	figures := report.Figures()
 	o.Rounds = append(o.Rounds, figures)
-	o.Warnings = append(o.Warnings, use.Warnings()...)
+	o.Warnings = slices.Concat(o.Warnings, use.Warnings(), report.Warnings)
 	o.Medians = medians(o.Rounds)
 	e.Commit = report.Versions.Commit
 	said := ""
+	if lag := describeLag(l, report); lag != "" {
+		o.Behind = fmt.Sprintf("round %d: %s", len(o.Rounds), lag)
+		said = "fell behind; "
+	}
 	for _, column := range l.columns {
 		if f, ok := figures.Find(column.figure); ok {
 			said += fmt.Sprintf("%s %s; ", column.title, f.Text())
@@ -160,6 +168,9 @@ func (e *Entry) measure(ctx context.Context, l Load, dir string) (report *loadte
 	}
 	plan.Codec = running.Codec
 	report, err = l.run(ctx, running.Server, plan)
+	if l.Key == mixKey && exit.Of(err) == exit.Missed {
+		err = nil // describeLag reports the unsent messages.
+	}
 	if err == nil && plan.Connections == 0 && (report.Acked != report.Sent || report.E2EP50Ms == nil) {
 		err = exit.Errorf(exit.Server, "the server stalled: it acknowledged %d of %d messages, possibly none during the measurement", report.Acked, report.Sent)
 	}
@@ -195,4 +206,8 @@ func (e *Entry) spread(l Load, figure string) (Spread, bool) {
 
 func (e *Entry) failed(l Load) bool {
 	return e.Outcomes[l.Key] != nil && e.Outcomes[l.Key].Failed != ""
+}
+
+func (e *Entry) fellBehind(l Load) bool {
+	return e.Outcomes[l.Key] != nil && e.Outcomes[l.Key].Behind != ""
 }

@@ -17,6 +17,11 @@ import (
 // scripted compares fake servers. script gives each server's cost in each round, in µs per message. A round with a cost
 // of 0 loses a message.
 func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Comparison, order []string) {
+	return scriptedLoad(t, Sizes{Rounds: 3, Users: 2}.direct(loadtest.Plan{}, 1), script, keys...)
+}
+
+// scriptedLoad is like scripted, for any load. Each server's throughput is limited by one core.
+func scriptedLoad(t *testing.T, load Load, script map[string][]float64, keys ...string) (c *Comparison, order []string) {
 	var kinds []servers.Kind
 	for _, key := range keys {
 		kinds = append(kinds, servers.Kind{
@@ -33,11 +38,10 @@ func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Com
 			},
 		})
 	}
-	load := Sizes{Rounds: 3, Users: 2}.direct(loadtest.Plan{}, 1)
 	load.run = func(context.Context, *loadtest.Server, loadtest.Plan) (*loadtest.Report, error) {
 		key := order[len(order)-1]
 		cost := script[key][0]
-		report := &loadtest.Report{CPUPerMessage: &cost, E2EP50Ms: &cost}
+		report := &loadtest.Report{CPUPerMessage: &cost, E2EP50Ms: &cost, Rate: new(1e6 / cost), Schedule: &loadtest.ScheduleReport{}}
 		script[key] = script[key][1:]
 		if cost == 0 {
 			return report, exit.Errorf(exit.Refused, "one was lost")
@@ -82,5 +86,18 @@ func TestRun_KithFailureSetsExitCode(t *testing.T) {
 	c, _ := scripted(t, map[string][]float64{"kith": {0}}, "kith")
 	if got := exit.Of(c.Err()); got != exit.Refused {
 		t.Errorf("exit code = %d, want %d", got, exit.Refused)
+	}
+}
+
+func TestMix_ReportsFloorRatioAndLag(t *testing.T) {
+	script := map[string][]float64{"kith": {250}, "slow": {800}, servers.FloorKey: {100}}
+	c, _ := scriptedLoad(t, Sizes{Rounds: 1, MixRate: 2500}.mix(), script, "kith", "slow", servers.FloorKey)
+	for _, want := range []string{"2.50×", "800 µs, fell behind", "slow fell behind in mix, round 1: it acknowledged 1250 of 2500"} {
+		if text := string(c.Text()); !strings.Contains(text, want) {
+			t.Errorf("Text =\n%s\nwant %q in it", text, want)
+		}
+	}
+	if svg := string(c.MixSVG()); !strings.Contains(svg, "2.5× floor") || strings.Count(svg, "fell behind") != 1 {
+		t.Errorf("MixSVG =\n%s\nwant Kith's ratio, and one server that fell behind", svg)
 	}
 }

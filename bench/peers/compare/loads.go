@@ -24,6 +24,11 @@ type Sizes struct {
 	IdleRounds  int           `default:"1" help:"Rounds per server for the slower idle workload."`
 	Connections int           `default:"6000" help:"Number of idle connections. The first third is a warm-up and is not measured."`
 	Pause       time.Duration `default:"8s" help:"Time to let the server settle before each memory reading."`
+
+	MixUsers    int           `default:"5000" help:"Number of users in the mix."`
+	MixRate     int           `default:"2500" help:"Messages per second in the mix."`
+	MixDuration time.Duration `default:"20s" help:"Duration of each measurement of the mix. It should span several garbage collections."`
+	MixWarmup   time.Duration `default:"10s" help:"Warm-up time before each measurement of the mix."`
 }
 
 // A Load is one workload of the comparison.
@@ -57,7 +62,7 @@ func (s Sizes) Loads() ([]Load, error) {
 	group.Members = s.Members
 	group.Senders = s.Senders
 	members := result.Number(float64(s.Members))
-	return []Load{s.steady(talking), s.direct(talking, 1), s.direct(talking, 8), {
+	return []Load{s.mix(), s.steady(talking), s.direct(talking, 1), s.direct(talking, 8), {
 		Key: "group", Title: fmt.Sprintf("Group of %s with %d senders", members, s.Senders), Plan: group.String(), Rounds: s.Rounds,
 		plan: group, run: loadtest.Group, columns: []column{
 			{"cpu_per_delivery", "CPU per delivery", result.Lower, "CPU per delivery, group of " + members},
@@ -84,10 +89,16 @@ func (s Sizes) check() error {
 		return exit.Errorf(exit.Usage, "--users must be even and at least 2")
 	case s.Rate < 1 || s.Rate > loadtest.MaxRate:
 		return exit.Errorf(exit.Usage, "--rate must be between 1 and %d", loadtest.MaxRate)
+	case s.MixUsers < minMixUsers || s.MixUsers%2 != 0:
+		return exit.Errorf(exit.Usage, "--mix-users must be even and at least %d", minMixUsers)
+	case s.MixRate < 1 || s.MixRate > loadtest.MaxRate:
+		return exit.Errorf(exit.Usage, "--mix-rate must be between 1 and %d", loadtest.MaxRate)
+	case s.MixDuration <= 0 || s.MixWarmup < 0:
+		return exit.Errorf(exit.Usage, "--mix-duration must be positive, and --mix-warmup must not be negative")
 	case s.Members < 3 || s.Connections < 3 || s.Senders < 1 || s.Senders > s.Members:
 		return exit.Errorf(exit.Usage, "--members and --connections must be at least 3, and --senders must be between 1 and --members")
 	}
-	return loadtest.CheckConnectionLimit(max(s.Users, s.Members, s.Connections))
+	return loadtest.CheckConnectionLimit(max(s.MixUsers, s.Users, s.Members, s.Connections))
 }
 
 // steady returns the direct workload as an open loop. At an ordinary rate, messages share no system calls.

@@ -81,9 +81,7 @@ func (c *Comparison) bars(l Load, col column) plot.Group {
 	for _, e := range c.Entries {
 		bar := plot.Bar{Label: e.Name, Strong: e.Key == servers.KithKey}
 		if s, ok := e.spread(l, col.figure); ok {
-			if !e.Durable && l.plan.Connections == 0 {
-				bar.Note = "no fsync"
-			}
+			bar.Note = e.barNote(l, col)
 			g.Unit = s.Unit
 			bar.Value = s.Median
 			bar.Low = s.Low
@@ -101,6 +99,22 @@ func (c *Comparison) bars(l Load, col column) plot.Group {
 	}
 	g.Bars = append(g.Bars, failed...)
 	return g
+}
+
+// barNote returns the text beside a server's name in a chart.
+func (e *Entry) barNote(l Load, col column) string {
+	var notes []string
+	if e.fellBehind(l) {
+		notes = append(notes, "fell behind")
+	} else if e.Key == servers.FloorKey {
+		notes = append(notes, "the floor")
+	} else if ratio, ok := e.spread(l, floorRatio); ok && col == mixCPU {
+		notes = append(notes, fmt.Sprintf("%.1f× floor", ratio.Median))
+	}
+	if !e.Durable && l.plan.Connections == 0 {
+		notes = append(notes, "no fsync")
+	}
+	return strings.Join(notes, ", ")
 }
 
 // newTable returns a table with one row per server, showing its name and durability.
@@ -148,6 +162,9 @@ func (c *Comparison) addColumn(t table, title string, l Load, figure string, tex
 		cell := "–"
 		if s, ok := e.spread(l, figure); ok {
 			cell = text(s)
+			if e.fellBehind(l) && figure == mixCPU.figure {
+				cell += ", fell behind"
+			}
 		} else if e.failed(l) {
 			cell = "failed"
 		}
@@ -164,6 +181,9 @@ func (c *Comparison) notes() (all []string) {
 		spoiled := []string(nil)
 		warning := ""
 		for _, l := range c.Loads {
+			if e.fellBehind(l) {
+				all = append(all, fmt.Sprintf("%s fell behind in %s, %s.", e.Name, l.Key, e.Outcomes[l.Key].Behind))
+			}
 			if o := e.Outcomes[l.Key]; e.failed(l) {
 				all = append(all, fmt.Sprintf("%s failed %s in %s", e.Name, l.Key, o.Failed))
 			} else if o != nil && len(o.Warnings) > 0 {
@@ -188,8 +208,13 @@ func (c *Comparison) conditions() string {
 	}
 	text := fmt.Sprintf("Measured on %s with Linux %s, %s, and %s cores (%s), shared by the server and the load generator. CPU and memory cover all "+
 		"server processes.", c.Began.Format(time.DateOnly), m["kernel"], m["file system"], m["cores"], m["processor"])
-	if p := c.Loads[0].plan; p.Connections == 0 {
-		text += fmt.Sprintf(" Messages are %d bytes. Each round runs for %v after a %v warm-up.", p.Size, p.Duration, p.Warmup)
+	for _, l := range c.Loads {
+		if p := l.plan; l.Key == mixKey {
+			text += fmt.Sprintf(" The mix runs for %v after a %v warm-up, with messages of %d bytes on average.", p.Duration, p.Warmup, p.Size)
+		} else if p.Connections == 0 {
+			text += fmt.Sprintf(" The direct and group workloads run for %v after a %v warm-up, with messages of %d bytes.", p.Duration, p.Warmup, p.Size)
+			break
+		}
 	}
 	return text + " Synced means that the server fsyncs a message before acknowledging it."
 }

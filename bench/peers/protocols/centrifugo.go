@@ -9,10 +9,11 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// Centrifugo is a Centrifugo client that uses protobuf over WebSocket. Its token subscribes it to Channel,
+// Centrifugo is a Centrifugo client that uses protobuf over WebSocket. Its token subscribes it to Channels,
 // and it publishes directly, without a backend. It receives its own messages.
 type Centrifugo struct {
-	Token, Channel string
+	Token    string
+	Channels []string
 
 	request, command []byte // scratch buffers
 }
@@ -36,7 +37,7 @@ func (c *Centrifugo) Hello() []byte {
 
 // AppendMessage implements simclient.PeerProtocol.
 func (c *Centrifugo) AppendMessage(dst []byte, n uint64, text []byte) []byte {
-	c.request = protowire.AppendString(protowire.AppendTag(c.request[:0], publishChannel, protowire.BytesType), c.Channel)
+	c.request = protowire.AppendString(protowire.AppendTag(c.request[:0], publishChannel, protowire.BytesType), destination(c.Channels, n))
 	c.request = protowire.AppendBytes(protowire.AppendTag(c.request, publishData, protowire.BytesType), text)
 	return c.appendCommand(dst, connectID+1+n, commandPublish)
 }

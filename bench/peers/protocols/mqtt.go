@@ -2,6 +2,7 @@ package protocols
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"kith/loadtest/simclient"
 )
@@ -9,10 +10,12 @@ import (
 // MQTT is an MQTT 5 client that uses one topic per conversation and QoS 1 in both directions. It does not
 // receive its own messages.
 type MQTT struct {
-	Name, Topic string
+	Name   string
+	Topics []string
 
-	acked  uint64
-	answer [4]byte
+	acked   uint64
+	unacked []uint64 // message numbers, oldest first
+	answer  [4]byte
 }
 
 // The first header byte of each packet type.
@@ -44,14 +47,20 @@ func packetID(n uint64) uint16 { return uint16(n%0xFFFF + 1) }
 func (m *MQTT) Hello() []byte {
 	connect := append(appendString(nil, "MQTT"), mqttVersion, mqttCleanStart, 0, 0) // Keep-alive is off.
 	connect = appendString(append(connect, 3, mqttReceiveMaximum, 0xFF, 0xFF), m.Name)
-	subscribe := append(appendString([]byte{0, 1, 0}, m.Topic), mqttAtLeastOnce|mqttNoLocal) // Packet ID 1, no properties.
+	subscribe := []byte{0, 1, 0} // Packet ID 1, no properties.
+	for _, topic := range m.Topics {
+		subscribe = append(appendString(subscribe, topic), mqttAtLeastOnce|mqttNoLocal)
+	}
 	return append(packet(mqttConnect, connect), packet(mqttSubscribe, subscribe)...)
 }
 
 // AppendMessage implements simclient.PeerProtocol.
 func (m *MQTT) AppendMessage(dst []byte, n uint64, text []byte) []byte {
-	dst = appendString(appendHead(dst, mqttPublish, 2+len(m.Topic)+2+1+len(text)), m.Topic)
-	return append(append(binary.BigEndian.AppendUint16(dst, packetID(n)), 0), text...) // No properties.
+	id := packetID(m.acked + uint64(len(m.unacked)))
+	m.unacked = append(m.unacked, n)
+	topic := destination(m.Topics, n)
+	dst = appendString(appendHead(dst, mqttPublish, 2+len(topic)+2+1+len(text)), topic)
+	return append(append(binary.BigEndian.AppendUint16(dst, id), 0), text...) // No properties.
 }
 
 // Read implements simclient.PeerProtocol.
@@ -71,9 +80,11 @@ func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 			return n, e.Received(body.rest)
 		}
 	case mqttPublished: // MQTT guarantees PUBACK order. The reason code is optional.
-		if body.number(2) == uint64(packetID(m.acked)) && body.number(1) < mqttRefusals {
+		if len(m.unacked) > 0 && body.number(2) == uint64(packetID(m.acked)) && body.number(1) < mqttRefusals {
 			m.acked++
-			return n, e.Acked(m.acked - 1)
+			oldest := m.unacked[0]
+			m.unacked = slices.Delete(m.unacked, 0, 1)
+			return n, e.Acked(oldest)
 		}
 	case mqttConnected:
 		body.take(1)
@@ -81,7 +92,8 @@ func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 			return n, nil
 		}
 	case mqttSubscribed:
-		if b[n-1] == mqttAtLeastOnce {
+		body.take(3) // packet ID and empty properties
+		if !body.truncated && !slices.ContainsFunc(body.rest, func(granted byte) bool { return granted != mqttAtLeastOnce }) {
 			return n, e.Ready()
 		}
 	}

@@ -3,40 +3,44 @@ package protocols
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 
 	"kith/loadtest/simclient"
 )
 
-// NATS is a NATS client. It publishes to its conversation's subject, where a stream stores and
+// NATS is a NATS client. It publishes to a conversation's subject, where a stream stores and
 // acknowledges each message, and subscribes to that subject directly. This is cheaper than a JetStream
 // consumer, but a message can arrive before it is stored. The client does not receive its own messages.
 //
-// All acks use one reply subject and arrive in order, because they come from one stream. The standard
+// All acks use one reply subject, and each stream's acks arrive in order. The standard
 // clients use a reply subject per message, which always misses the server's subject cache.
 type NATS struct {
-	Name, Token, Subject string
+	Name, Token string
+	Subjects    []string // each starts with the name of its stream and a dot
 
-	acked uint64
+	unacked []uint64 // message numbers, oldest first
 }
 
-// Subscription IDs.
-const (
-	natsMessages = '1'
-	natsAnswers  = '2'
-)
+// natsAnswers is the subscription ID for acks. Conversations use the odd IDs.
+const natsAnswers = "2"
 
 var lineEnd = []byte("\r\n")
 
 // Hello implements simclient.PeerProtocol.
 func (c *NATS) Hello() []byte {
-	return fmt.Appendf(nil, `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"echo":false,"auth_token":%q}`+
-		"\r\nSUB %s %c\r\nSUB r.%s %c\r\nPING\r\n", c.Token, c.Subject, natsMessages, c.Name, natsAnswers)
+	hello := fmt.Appendf(nil, `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"echo":false,"auth_token":%q}`+"\r\n", c.Token)
+	for i, subject := range c.Subjects {
+		hello = fmt.Appendf(hello, "SUB %s %d\r\n", subject, 2*i+1)
+	}
+	return fmt.Appendf(hello, "SUB r.%s %s\r\nPING\r\n", c.Name, natsAnswers)
 }
 
 // AppendMessage implements simclient.PeerProtocol.
-func (c *NATS) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
-	dst = append(append(append(append(dst, "PUB "...), c.Subject...), " r."...), c.Name...)
+func (c *NATS) AppendMessage(dst []byte, n uint64, text []byte) []byte {
+	c.unacked = append(c.unacked, n)
+	dst = append(append(append(append(dst, "PUB "...), destination(c.Subjects, n)...), " r."...), c.Name...)
 	dst = append(strconv.AppendInt(append(dst, ' '), int64(len(text)), 10), lineEnd...)
 	return append(append(dst, text...), lineEnd...)
 }
@@ -68,12 +72,15 @@ func (c *NATS) Read(b []byte, e simclient.PeerHandler) (int, error) {
 }
 
 func (c *NATS) message(subscription, payload []byte, e simclient.PeerHandler) error {
-	if len(subscription) > 0 && subscription[0] == natsMessages {
+	if !bytes.HasPrefix(subscription, []byte(natsAnswers+" ")) {
 		return e.Received(payload)
 	}
-	if !bytes.HasPrefix(payload, []byte(`{"stream":`)) { // An error response starts with "error" instead.
-		return unexpected(payload)
+	stream := between(payload, `{"stream":"`, `"`) // An error response starts with "error" instead.
+	for i, n := range c.unacked {
+		if name, _, _ := strings.Cut(destination(c.Subjects, n), "."); name == string(stream) {
+			c.unacked = slices.Delete(c.unacked, i, i+1)
+			return e.Acked(n)
+		}
 	}
-	c.acked++
-	return e.Acked(c.acked - 1)
+	return unexpected(payload)
 }

@@ -86,10 +86,10 @@ func TestClients_RefusalIsNotAck(t *testing.T) {
 		client simclient.PeerProtocol
 		frame  string
 	}{
-		"NATS, a full stream":     {&NATS{}, "MSG r.a 2 22\r\n{\"error\":{\"code\":503}}\r\n"},
+		"NATS, a full stream":     {&NATS{Subjects: []string{"c0.a"}, unacked: []uint64{0}}, "MSG r.a 2 22\r\n{\"error\":{\"code\":503}}\r\n"},
 		"NATS, a wrong token":     {&NATS{}, "-ERR 'Authorization Violation'\r\n"},
-		"MQTT, over the quota":    {&MQTT{}, "\x40\x03\x00\x01\x97"},
-		"MQTT, another message":   {&MQTT{}, "\x40\x02\x00\x02"},
+		"MQTT, over the quota":    {&MQTT{unacked: []uint64{0}}, "\x40\x03\x00\x01\x97"},
+		"MQTT, another message":   {&MQTT{unacked: []uint64{0}}, "\x40\x02\x00\x02"},
 		"MQTT, at most once":      {&MQTT{}, "\x90\x04\x00\x01\x00\x00"},
 		"MQTT, a cut message":     {&MQTT{}, "\x32\x03\x00\x09a"},
 		"WuKongIM, not a member":  {&WuKong{}, "\x40\x11" + strings.Repeat("\x00", 16) + "\x03"},
@@ -119,6 +119,22 @@ func TestWuKong_ReordersWithoutHidingMessages(t *testing.T) {
 		}
 	}
 	if got, want := strings.Join(l.lines, " "), `heard "b0" heard "a2" heard "a0" heard "a1" heard "a2" heard "a1"`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestNATS_MatchesAcksByStream(t *testing.T) {
+	c := &NATS{Subjects: []string{"c0.a", "c1.b", "c0.c"}}
+	for _, n := range []uint64{2, 0, 1} {
+		c.AppendMessage(nil, n, nil)
+	}
+	l := &transcript{}
+	for _, stream := range []string{"c1", "c0", "c0"} {
+		if _, err := c.Read(fmt.Appendf(nil, "MSG r.a 2 15\r\n{\"stream\":%q}\r\n", stream), l); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := strings.Join(l.lines, ", "), "acked 1, acked 2, acked 0"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -15,15 +15,20 @@ import (
 // This client therefore buffers early messages. It sorts by the sender's numbering, because the server's
 // seqs did not always match the send order.
 type WuKong struct {
-	Name    string
-	Channel string // recipient or group name
-	Group   bool
+	Name     string
+	Channels []WuKongChannel
 
-	senders map[string]*queue // by name
+	senders map[string]*queue // by client ID, without the counter
 	scratch []byte
 }
 
-// A queue buffers one sender's out-of-order messages. The in-flight limit caps its size.
+// A WuKongChannel is the destination of a message.
+type WuKongChannel struct {
+	ID    string // recipient or group name
+	Group bool
+}
+
+// A queue buffers one sender's out-of-order messages in one channel. The in-flight limit caps its size.
 type queue struct {
 	next  uint64
 	early map[uint64][]byte
@@ -63,14 +68,20 @@ func (w *WuKong) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	body := binary.BigEndian.AppendUint32(append(w.scratch[:0], wukongPlain), uint32(n))
 	// The server indexes a message by this string, so it must be unique, like Kith's request id.
 	const sizeAt = 1 + 4
-	body = strconv.AppendUint(append(append(append(body, 0, 0), w.Name...), '-'), n, 10)
+	body = append(append(body, 0, 0), w.Name...)
+	channels := uint64(len(w.Channels))
+	if channels > 1 {
+		body = strconv.AppendUint(append(body, '.'), n%channels, 10)
+	}
+	body = strconv.AppendUint(append(body, '-'), n/channels, 10)
 	binary.BigEndian.PutUint16(body[sizeAt:], uint16(len(body)-sizeAt-2))
+	to := destination(w.Channels, n)
 	kind := byte(wukongToPerson)
-	if w.Group {
+	if to.Group {
 		kind = wukongToGroup
 	}
-	body = append(appendString(body, w.Channel), kind, 0, 0, 0, 0) // No expiry.
-	w.scratch = appendString(body, "")                             // No signature.
+	body = append(appendString(body, to.ID), kind, 0, 0, 0, 0) // No expiry.
+	w.scratch = appendString(body, "")                         // No signature.
 	return append(append(appendHead(dst, wukongSend<<4, len(w.scratch)+len(text)), w.scratch...), text...)
 }
 
@@ -82,9 +93,9 @@ func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	}
 	switch first >> 4 {
 	case wukongReceive:
-		body.take(1)  // settings
-		body.string() // signature
-		sender := body.string()
+		body.take(1)          // settings
+		body.string()         // signature
+		body.string()         // sender
 		body.string()         // channel
 		body.take(1 + 4)      // channel type and expiry
 		name := body.string() // client ID from AppendMessage
@@ -93,7 +104,8 @@ func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 		if !body.truncated { // timestamp
 			w.scratch = append(appendHead(w.scratch[:0], wukongReceived<<4, len(id)), id...) // Ack to prevent redelivery.
 			e.Send(w.scratch)
-			return n, w.inOrder(sender, number(name[bytes.LastIndexByte(name, '-')+1:]), body.rest, e)
+			counterAt := bytes.LastIndexByte(name, '-') + 1
+			return n, w.inOrder(name[:counterAt], number(name[counterAt:]), body.rest, e)
 		}
 	case wukongSent:
 		body.take(8) // server message ID

@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"os/exec"
+	"strings"
 
 	"kith/bench/peers/protocols"
 	"kith/loadtest/simclient"
@@ -52,8 +53,9 @@ func startCentrifugo(_ context.Context, s *instance) (clientConfig, error) {
 		err = s.launch(s.command("centrifugo", "--config", "config.json"))
 	}
 	return clientConfig{address: loopback(ports[0]), hearOwn: true, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
-		channel := conversationOf(p)
-		return &protocols.Centrifugo{Channel: channel, Token: jwt(secret, fmt.Sprintf(`{"sub":%q,"channels":[%q]}`, p.Name, channel))}
+		channels := destinations(p, conversationOf)
+		claims := fmt.Sprintf(`{"sub":%q,"channels":["%s"]}`, p.Name, strings.Join(channels, `","`))
+		return &protocols.Centrifugo{Channels: channels, Token: jwt(secret, claims)}
 	}}, err
 }
 

@@ -15,6 +15,7 @@ import (
 func ejabberd() Kind {
 	return Kind{
 		Key: "ejabberd", Name: "ejabberd", Durable: true, Version: withPostgres(ejabberdVersion), Start: withInstance(startEjabberd),
+		Unsupported: []string{"mix"}, // The client joins only one conversation.
 		SetUp: "XMPP over TCP, with the message archive in PostgreSQL, as its developers recommend. Passwords are stored in plain text. " +
 			"Rosters, presence, traffic shaping and scheduler busy-waiting are disabled.",
 	}

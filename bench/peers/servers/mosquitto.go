@@ -40,6 +40,6 @@ func startMosquitto(_ context.Context, s *instance) (clientConfig, error) {
 		err = s.launch(s.command("mosquitto", "--config-file", "mosquitto.conf"))
 	}
 	return clientConfig{address: loopback(ports[0]), newProtocol: func(p *simclient.User) simclient.PeerProtocol {
-		return &protocols.MQTT{Name: p.Name, Topic: conversationOf(p)}
+		return &protocols.MQTT{Name: p.Name, Topics: destinations(p, conversationOf)}
 	}}, err
 }

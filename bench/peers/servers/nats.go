@@ -53,10 +53,12 @@ func startNATS(ctx context.Context, s *instance, sync string, streams int) (clie
 	for stream := 0; stream < streams && err == nil; stream++ {
 		err = s.await(ctx, func(context.Context) error { return createStream(address, token, stream) })
 	}
-	return clientConfig{address: address, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
+	subject := func(p *simclient.User) string {
 		name := conversationOf(p)
-		subject := fmt.Sprintf("c%d.%s", crc32.ChecksumIEEE([]byte(name))%uint32(streams), name)
-		return &protocols.NATS{Name: p.Name, Token: token, Subject: subject}
+		return fmt.Sprintf("c%d.%s", crc32.ChecksumIEEE([]byte(name))%uint32(streams), name)
+	}
+	return clientConfig{address: address, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
+		return &protocols.NATS{Name: p.Name, Token: token, Subjects: destinations(p, subject)}
 	}}, err
 }
 

@@ -24,8 +24,8 @@ type Kind struct {
 	Durable bool   `json:"durable"` // fsyncs each message before acknowledging it
 	SetUp   string `json:"set_up"`  // describes storage, authentication and non-default settings
 
-	// OnlyPairs is set if the server supports neither groups nor logins.
-	OnlyPairs bool `json:"-"`
+	// Unsupported lists the workloads, by Plan.Kind, that the server or its client cannot run.
+	Unsupported []string `json:"-"`
 	// Version returns the server's version, or an error if it is not installed.
 	Version func(context.Context) (string, error) `json:"-"`
 	// Start starts the server. The caller must call Handle.Stop.
@@ -49,6 +49,9 @@ type Handle struct {
 
 // KithKey identifies Kith in Kind.Key.
 const KithKey = "kith"
+
+// FloorKey identifies the synced echo, which does the minimum work of a durable server.
+const FloorKey = "echo-sync"
 
 // All returns the supported servers in report order. kith is the path of the Kith binary, which also
 // provides the echo server.
@@ -78,7 +81,7 @@ func kithKind(program string) Kind {
 
 func echo(program string, synced bool) Kind {
 	k := Kind{
-		Key: "echo", Name: "bare echo", OnlyPairs: true,
+		Key: "echo", Name: "bare echo", Unsupported: []string{"mix", "group", "idle"},
 		SetUp:   "A single event loop that only forwards and acknowledges messages. It shows the baseline cost of socket I/O.",
 		Version: versionOf(program, "--version"),
 		Start: func(ctx context.Context, o Options) (*Handle, error) {
@@ -94,10 +97,11 @@ func echo(program string, synced bool) Kind {
 		},
 	}
 	if synced {
-		k.Key = "echo-sync"
+		k.Key = FloorKey
+		k.Unsupported = []string{"idle"}
 		k.Name = "bare echo, synced"
 		k.Durable = true
-		k.SetUp = "The bare echo, which first appends the messages of each socket read to a file, and fsyncs it."
+		k.SetUp = "The floor: one thread reads all ready sockets, appends their messages to a file, fsyncs it, and writes once to each recipient."
 	}
 	return k
 }
@@ -151,8 +155,18 @@ func withInstance(start func(context.Context, *instance) (clientConfig, error)) 
 	}
 }
 
-// conversationOf names p's conversation after its first member.
-func conversationOf(p *simclient.User) string { return p.Conversation().Users[0].Name }
+// conversationOf returns a unique name for p's conversation.
+func conversationOf(p *simclient.User) string {
+	return fmt.Sprintf("chat-%05d", p.Conversation().Number())
+}
+
+// destinations returns the result of address for each of p's conversations.
+func destinations[T any](p *simclient.User, address func(*simclient.User) T) (all []T) {
+	for _, membership := range p.Memberships() {
+		all = append(all, address(membership))
+	}
+	return all
+}
 
 func inGroup(p *simclient.User) bool { return len(p.Conversation().Users) > 2 }
 

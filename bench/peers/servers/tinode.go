@@ -32,6 +32,7 @@ func tinode() Kind {
 	}
 	return Kind{
 		Key: "tinode", Name: "Tinode", Durable: true, Version: withPostgres(version), Start: withInstance(startTinode),
+		Unsupported: []string{"mix"}, // The client joins only one conversation.
 		SetUp: "JSON over uncompressed WebSocket, with PostgreSQL on a Unix socket. Clients authenticate with an HMAC token. " +
 			"Group presence and receipts are not used.",
 	}

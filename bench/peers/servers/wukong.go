@@ -68,21 +68,31 @@ func startWuKong(ctx context.Context, s *instance) (clientConfig, error) {
 		err = s.await(ctx, func(ctx context.Context) error { return wukongGroup(ctx, api, "ready", []string{"ready"}) })
 	}
 	accounts := func(ctx context.Context, people []*simclient.User) error {
-		if !inGroup(people[0]) {
-			return nil
-		}
-		var names []string
+		groups := map[string][]string{}
 		for _, p := range people {
-			names = append(names, p.Name)
+			for _, channel := range destinations(p, wukongChannel) {
+				if channel.Group {
+					groups[channel.ID] = append(groups[channel.ID], p.Name)
+				}
+			}
 		}
-		return wukongGroup(ctx, api, "group", names)
+		for name, members := range groups {
+			if err := wukongGroup(ctx, api, name, members); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	return clientConfig{address: address, accounts: accounts, helloAfter: wukongPause, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
-		if inGroup(p) {
-			return &protocols.WuKong{Name: p.Name, Channel: "group", Group: true}
-		}
-		return &protocols.WuKong{Name: p.Name, Channel: other(p).Name}
+		return &protocols.WuKong{Name: p.Name, Channels: destinations(p, wukongChannel)}
 	}}, err
+}
+
+func wukongChannel(p *simclient.User) protocols.WuKongChannel {
+	if inGroup(p) {
+		return protocols.WuKongChannel{ID: conversationOf(p), Group: true}
+	}
+	return protocols.WuKongChannel{ID: other(p).Name}
 }
 
 func wukongGroup(ctx context.Context, api, name string, members []string) error {
