@@ -22,7 +22,7 @@ func TestLoadAB_ReportsRatioAndControl(t *testing.T) {
 		must(t, writeResult(file, report.WriteJSON))
 		return file
 	}
-	c := &LoadABCmd{Runs: 2, Before: server(200), After: server(150)}
+	c := &LoadABCmd{Runs: 4, Before: server(200), After: server(150)}
 	ab, err := c.compare(t.Context(), fakeGenerator, io.Discard)
 	must(t, err)
 	var table strings.Builder

@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// minVerdictRuns is the number of runs that a verdict needs. With fewer, identical builds often get one by chance.
+const minVerdictRuns = 4
+
 // AB holds repeated, simultaneous runs of two builds.
 type AB struct {
 	Runs     []*Diff // the baseline (A) against the other build (B); at least one
@@ -26,7 +29,10 @@ func (ab *AB) WriteTable(out io.Writer, colour bool) error {
 			continue
 		}
 		_, _, controls := samples(ab.Controls, f.Name)
-		verdict := judgeRatios(f.Better, ratios, controls)
+		verdict := ""
+		if len(ratios) >= minVerdictRuns {
+			verdict = judgeRatios(f.Better, ratios, controls)
+		}
 		lines = append(lines, []string{
 			f.Name, f.Unit.Format(geometricMean(before)), f.Unit.Format(geometricMean(after)),
 			fmt.Sprintf("%.3f", geometricMean(ratios)), formatRange(ratios), formatRange(controls),
