@@ -30,7 +30,7 @@ func TestRangeDelete_PointDeletesAreEquivalent(t *testing.T) {
 			if limit == maxPointDeletes && slices.ContainsFunc(spelled, isRange) {
 				t.Fatal("a range is left, although there are only 60 rows")
 			}
-			if rows, err := d.group.fill(spelled, true); err != nil || rows > 0 && d.apply(pebble.Sync) != nil || d.advance() != nil {
+			if rows, err := d.group.fill(spelled, true); err != nil || rows > 0 && d.apply(pebble.Sync) != nil || d.advance(nil) != nil {
 				t.Fatalf("%d rows: %v", rows, err)
 			}
 			check(t, d, want, rng)

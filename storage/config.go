@@ -46,6 +46,9 @@ type Config struct {
 	// CacheBytes is the minimum size of the block cache. The default is 128 MiB.
 	CacheBytes int64
 
+	// RowCacheBytes is the size of the cache of recently read rows, on the Go heap. Zero disables it.
+	RowCacheBytes int64
+
 	// MemTableBytes is the size of one memtable. Up to four memtables exist when flushes fall behind. The
 	// default is 64 MiB.
 	MemTableBytes int64

@@ -107,7 +107,7 @@ func (d *DB) checkPurgeSpace(bytes int) error {
 func (d *DB) waitForViews(ctx context.Context) error {
 	d.committing.Lock()
 	old := d.epoch.Swap(&viewEpoch{})
-	err := d.advance()
+	err := d.advance(nil)
 	d.committing.Unlock()
 	if err != nil {
 		return d.fail(err)

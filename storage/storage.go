@@ -36,6 +36,7 @@ type DB struct {
 	lock    *pebble.Lock
 	files   *trackingFS // also holds the identity
 	metrics *metrics
+	rows    *rowCache // nil if Config.RowCacheBytes is 0
 
 	committing sync.Mutex // held during a commit; guards group and changes of unsynced; taken before viewMu
 	group      batchWriter
@@ -119,6 +120,9 @@ func (d *DB) serve() error {
 	d.group.mark = d.files.id.mark()
 	d.epoch.Store(&viewEpoch{})
 	d.view = newView(d)
+	if d.cfg.RowCacheBytes > 0 {
+		d.rows = &rowCache{stripeBytes: int(d.cfg.RowCacheBytes / cacheStripes)}
+	}
 	d.serving.Store(true)
 	if fault := d.fault.Load(); fault != nil {
 		return *fault
@@ -274,7 +278,7 @@ func (d *DB) write(group []kv.Write, how *pebble.WriteOptions) error {
 		return err
 	}
 	d.unsynced.Store(!how.Sync)
-	if err := d.advance(); err != nil {
+	if err := d.advance(group); err != nil {
 		return d.fail(err)
 	}
 	d.commitBegan.Store(0)

@@ -17,10 +17,11 @@ import (
 // last reader. Creating snapshots lazily would not help, because the next commit needs one before it
 // writes, and under load commits run back to back.
 type View struct {
-	d     *DB
-	snap  *pebble.Snapshot
-	epoch *viewEpoch
-	refs  int // readers, plus the DB while this is the current view; guarded by d.viewMu
+	d       *DB
+	snap    *pebble.Snapshot
+	epoch   *viewEpoch
+	version uint64 // see rowCache
+	refs    int    // readers, plus the DB while this is the current view; guarded by d.viewMu
 
 	mu   sync.Mutex
 	idle []*pebble.Iterator // open iterators that are not in use, at most maxIdle
@@ -56,9 +57,13 @@ func (d *DB) View() *View {
 // Snapshot returns the durable view as an kv.Snapshot.
 func (d *DB) Snapshot() kv.Snapshot { return d.View() }
 
-// advance replaces the durable view with a snapshot of Pebble's current state.
-func (d *DB) advance() error {
+// advance replaces the durable view with a snapshot of Pebble's current state, which group has just changed.
+func (d *DB) advance(group []kv.Write) error {
 	next := newView(d)
+	next.version = d.view.version + 1 // Only the committer replaces d.view.
+	if d.rows != nil {
+		d.rows.apply(group, next.version)
+	}
 	d.viewMu.Lock()
 	last := d.view
 	d.view = next
@@ -95,8 +100,8 @@ func (v *View) drop() error {
 	return errors.Join(err, v.snap.Close())
 }
 
-// Get implements kv.Reader.
-func (v *View) Get(key []byte) (val []byte, ok bool, err error) {
+// getStored is Get without the row cache.
+func (v *View) getStored(key []byte) (val []byte, ok bool, err error) {
 	b, closer, err := v.snap.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
@@ -111,8 +116,8 @@ func (v *View) Get(key []byte) (val []byte, ok bool, err error) {
 	return val, true, nil
 }
 
-// Scan implements kv.Reader. A nil bound means no bound.
-func (v *View) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) (err error) {
+// scanStored is Scan without the row cache.
+func (v *View) scanStored(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) (err error) {
 	if upper != nil && bytes.Compare(lower, upper) >= 0 {
 		return nil // The range is empty, and inverted bounds would break later scans that reuse the iterator.
 	}

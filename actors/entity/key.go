@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // Shards is the number of partitions of the key space. It cannot change for an existing store.
@@ -200,7 +201,7 @@ func refOf(e pb.Entity) Ref { return Ref{Tenant(e.Tenant), e.Kind, e.Number} }
 const systemPrefixBytes = 7
 
 // entityPrefixBytes is the offset of the table number in the keys of entity rows.
-const entityPrefixBytes = 15
+const entityPrefixBytes = kv.PartitionBytes
 
 // tableAt returns the position of the table's number in a key.
 func tableAt(key []byte) int {

@@ -126,7 +126,7 @@ func (w *world) start() error {
 		seed[i] = byte(w.rng.Uint32())
 	}
 	db, err := storage.Open(storage.Config{
-		FS: fs, Dir: "db", Keys: diskKeys, MemTableBytes: 1 << 20, CacheBytes: 1 << 20,
+		FS: fs, Dir: "db", Keys: diskKeys, MemTableBytes: 1 << 20, CacheBytes: 1 << 20, RowCacheBytes: 16 << 20,
 		Random: rand.NewChaCha8(seed), Logger: slog.New(slog.DiscardHandler),
 		Fatal: w.fatal,
 	})

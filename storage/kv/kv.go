@@ -13,6 +13,9 @@ var ErrCorrupted = errors.New("rows cannot be read")
 // RevisionOffset is where a value stores its revision, as 8 little-endian bytes.
 const RevisionOffset = 1
 
+// PartitionBytes is the length of the key prefix that all rows of one entity share.
+const PartitionBytes = 15
+
 // A Snapshot is a point-in-time Reader of the durable view. Close it promptly and exactly once, because it
 // keeps old rows on disk.
 type Snapshot interface {
