@@ -39,7 +39,7 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 		case c.needsPosition():
 			unconfirmed++
 		case !c.ending || c.stage != stageKnown || c.lags():
-		case c.ended > s.hub.backend.Published(c.id.of(s.caller.Tenant)):
+		case c.ended > s.deliveredRevision(c.id.of(s.caller.Tenant)):
 			ending = true // Keep the channel until its final event is published, or that event would re-add it.
 		default:
 			s.remove(c, unsubscribedLeft)
@@ -176,7 +176,7 @@ func (s *Session) pause(wait time.Duration) {
 	s.schedule()
 }
 
-// frames pools the Frames that encode replayed events. Live events use Hub.frame.
+// frames pools the Frames that encode replayed events. Live events use an eventEncoder.
 var frames = sync.Pool{New: func() any { return new(wire.Frame) }}
 
 // onReplay queues as many events from page as fit in the send queue.

@@ -40,10 +40,10 @@ const (
 
 // urgency returns the urgency of the event for its next recipient.
 func (p *publication) urgency() urgency {
-	switch _, isTyping := p.event.Body.(*pb.Typed); {
-	case isTyping && len(p.event.Audience.Users) > promptTypingMembers:
+	switch _, isTyping := p.Body.(*pb.Typed); {
+	case isTyping && len(p.Audience.Users) > promptTypingMembers:
 		return flushEventually
-	case p.queued >= coalesceThreshold && p.hub.After != nil:
+	case p.recipients >= coalesceThreshold && p.hub.After != nil:
 		return flushSoon
 	}
 	return flushNow

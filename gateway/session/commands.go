@@ -272,9 +272,6 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	s.submit(call, size, func(r entity.Result) {
 		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).ForMethod(m), s.currentPolicy(), r, s.hub.Now)
 		s.answer(id, m, r)
-		if m.ReadOnly() || r.Err != nil {
-			s.hub.flush() // Hub.Released does not follow these results.
-		}
 	})
 }
 
@@ -338,11 +335,22 @@ func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 		return
 	}
 	begin := h.Now()
-	h.backend.Submit(c, func(r entity.Result) {
+	finish := func(r entity.Result) {
 		defer s.recoverPanic()
 		memory.Release()
 		h.metrics.observeLatency(c.Method, h.Now().Sub(begin))
 		done(r)
+	}
+	h.backend.Submit(c, func(r entity.Result) {
+		// A command's reply keeps its place among the events. A connecting session must join the hub before the next one.
+		if s.inbox == nil || c.Method.ReadOnly() || c.Method == h.connect {
+			finish(r)
+		} else {
+			s.inbox.add(delivery{reply: func() { finish(r) }}, 0)
+		}
+		if c.Method.ReadOnly() || r.Err != nil {
+			h.flush() // Hub.Released does not follow these results.
+		}
 	})
 }
 

@@ -106,7 +106,7 @@ func (s *Session) tryCompact(c *channel, revision uint64) {
 		c.ending ||
 		c.needsRecheck ||
 		c.lags() ||
-		revision > s.hub.backend.Published(c.id.of(s.caller.Tenant)) {
+		revision != 0 && revision > s.deliveredRevision(c.id.of(s.caller.Tenant)) {
 		return
 	}
 	i, _ := s.search(c.id)

@@ -392,7 +392,7 @@ func (a *connectAttempt) positionAll(positions []entity.Position, subs map[strin
 		switch {
 		case request == nil && p.JoinSeq > a.own.pos:
 			result = a.positionNew(p)
-		case p.Revision <= a.hub.backend.Published(p.Ref) && a.isUpToDate(p, request):
+		case p.Revision <= a.deliveredRevision(p.Ref) && a.isUpToDate(p, request):
 			a.compact = append(a.compact, newCompactChannel(idOf(p.Ref), p.Head))
 			a.hub.subscribers.add(p.Ref, a.Session)
 			result.Recoverable = true

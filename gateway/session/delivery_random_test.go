@@ -148,6 +148,9 @@ func TestDelivery_RandomOperations(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 0))
 			fx := newFixture(t)
+			if seed%3 != 0 {
+				fx.inbox = fx.hub.NewInbox()
+			}
 			OutQueueBytes.Set(&fx.policy, 4<<10)
 			entity.MaxChannels.Set(&fx.policy, 2+rnd.IntN(3))
 			refs := []entity.Ref{fx.conversation(5, 1, "ann"), fx.conversation(6, 1, "ann"), fx.conversation(7, 1, "ann"), fx.conversation(8, 1)}
@@ -174,6 +177,8 @@ func (m *modelClient) step(fx *fixture, fc *fakeConn, rnd *rand.Rand, ref entity
 		if len(fx.work) > 0 {
 			fx.do()
 		}
+	case n < 63:
+		fx.drain()
 	case n < 80:
 		fc.window = rnd.IntN(2000)
 		fc.session.Flush()

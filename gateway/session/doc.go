@@ -29,6 +29,8 @@
 // between small and large at any time. When a user leaves, the leave event ends the channel, and the
 // session then accepts only events addressed to that user.
 //
+// The hub only finds the sessions. Each event loop takes its deliveries from an [Inbox], and applies these rules.
+//
 // Signals are routed the same way, but have no position, and carry their channel's name in their data.
 //
 // A user is in a room while subscribed to its channel (rooms.go). A "p:" channel has no log, and publishes

@@ -42,6 +42,7 @@ type fixture struct {
 	full     bool            // the backend refuses reads
 	trust    *auth.KeyStatus // the key status for tokens verified from now on
 	revision uint64
+	inbox    *Inbox                                        // of all connections; if nil, events are delivered at once
 	came     map[entity.Ref]map[uint64]entity.Subscription // which conversations each user has joined, according to their own log
 }
 
@@ -411,6 +412,11 @@ func (fx *fixture) open(p wire.Protocol) *fakeConn {
 	return fc
 }
 
+func (fc *fakeConn) Inbox() *Inbox { return fc.fx.inbox }
+
+// drain delivers the events that wait in the inbox, if there is one.
+func (fx *fixture) drain() { fx.hub.drainInboxes() }
+
 func (fc *fakeConn) Dirty() { fc.dirty.Add(1) }
 
 func (fc *fakeConn) Write(b []byte) int {
@@ -524,6 +530,7 @@ func (fc *fakeConn) unwatchCommand(channel string) *protocol.Command {
 // got flushes the connection and returns one line for each reply or push that the client received.
 func (fc *fakeConn) got() []string {
 	fc.fx.t.Helper()
+	fc.fx.drain()
 	fc.session.Flush()
 	return fc.read()
 }

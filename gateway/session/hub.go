@@ -10,7 +10,6 @@ import (
 	"kith/actors/entity"
 	"kith/actors/limiter"
 	"kith/actors/pb"
-	"kith/gateway/wire"
 )
 
 // A Hub holds a node's sessions and fans events out to them. It implements the host's Listener interface.
@@ -35,9 +34,12 @@ type Hub struct {
 	metrics     *metrics
 	warnOnce    sync.Once // for the warning in reportClientAhead
 
+	inboxesMu sync.Mutex // guards inboxes
+	inboxes   []*Inbox
+
 	// Only the publishing goroutine uses the fields below.
-	frame    wire.Frame // the event that is being published
-	watchers []*Session // scratch space for the current event's subscribers
+	encoder  eventEncoder // for sessions without an inbox
+	watchers []*Session   // scratch space for the current event's subscribers
 }
 
 // userShards is the number of lock stripes in the user index. It keeps contention low among the publisher,
@@ -125,12 +127,14 @@ func (h *Hub) Published(e *entity.Event) {
 	if affectsCard(e) {
 		h.cards.markChanged(userKey{e.Ref.Tenant, e.Ref.ID})
 	}
-	p := publication{hub: h, event: h.Registry.ForAudience(e)}
+	p := &publication{Event: h.Registry.ForAudience(e), hub: h}
 	for _, number := range e.Audience.Users {
 		for _, s := range h.sessions(userKey{e.Ref.Tenant, number}) {
 			p.deliverTo(s, true)
 		}
 	}
+	// These sessions may add the channel, and the subscriber index must list them before the next event.
+	mustDrain := p.recipients > 0 && e.Seq != 0 && h.subscribers.has(e.Ref)
 	if e.Audience.Subscribers {
 		for _, s := range h.recipients(e) {
 			if _, heard := slices.BinarySearch(e.Audience.Users, s.caller.Number); !heard {
@@ -139,31 +143,34 @@ func (h *Hub) Published(e *entity.Event) {
 		}
 		clear(h.watchers) // Let closed sessions be garbage collected.
 	}
-	if p.framed && h.frame.Unreadable() {
-		h.metrics.unreadable.Inc()
-	}
-	if e.Seq == 0 {
-		h.metrics.signals.Add(float64(p.queued))
-	} else {
-		h.metrics.publications.Add(float64(p.queued))
+	h.encoder.finish()
+	_, isBlock := e.Body.(*pb.PersonBlocked) // It changes the recipients of room messages.
+	if mustDrain || isBlock {
+		h.drainInboxes()
 	}
 }
 
-// A publication holds the state of one event's fan-out.
+// A publication is an event during its fan-out.
 type publication struct {
-	hub    *Hub
-	event  *entity.Event
-	framed bool // hub.frame has been reset to this event
-	queued int  // number of sessions that queued the event
+	*entity.Event
+	hub        *Hub
+	channel    string // set before the first delivery
+	recipients int    // sessions so far; used only by the publishing goroutine
 }
 
 func (p *publication) deliverTo(s *Session, named bool) {
-	if !p.framed {
-		p.framed = true
-		p.hub.frame.Reset(p.hub.channelOf(p.event), p.event)
+	if p.recipients == 0 {
+		p.channel = p.hub.channelOf(p.Event)
 	}
-	if s.deliver(p.event, &p.hub.frame, named, p.urgency()) {
-		p.queued++
+	d := delivery{session: s, event: p, named: named, urgency: p.urgency()}
+	p.recipients++
+	if s.inbox == nil {
+		p.hub.encoder.deliver(d)
+		return
+	}
+	s.inbox.add(d, p.Revision)
+	if s.inbox.Len() >= maxInboxLength {
+		s.inbox.Drain()
 	}
 }
 

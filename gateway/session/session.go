@@ -33,6 +33,7 @@ const (
 type Session struct {
 	hub       *Hub
 	conn      Conn
+	inbox     *Inbox // nil unless conn is an InboxConn
 	protocol  wire.Protocol
 	compress  bool                           // see EnableCompression
 	limited   atomic.Bool                    // see entity.Caller.Limited
@@ -79,6 +80,9 @@ func (h *Hub) Open(conn Conn, p wire.Protocol) *Session { return h.OpenSince(con
 // handshake. AuthTimeout is measured from accepted.
 func (h *Hub) OpenSince(conn Conn, p wire.Protocol, accepted time.Time) *Session {
 	s := &Session{hub: h, conn: conn, protocol: p, dialect: wire.Dialect{Protocol: p}, page: maxPage}
+	if conn, ok := conn.(InboxConn); ok {
+		s.inbox = conn.Inbox()
+	}
 	s.out.budget = unauthenticatedBytes
 	s.authBy = accepted.Add(h.AuthTimeout).UnixMilli()
 	s.due.Store(s.authBy)

@@ -77,6 +77,7 @@ func (h *Hub) endSignedOut(e *entity.Event) {
 	h.signOutsOf(e.Ref.Tenant, e.Ref.ID).Add(1)
 	for _, s := range h.sessions(userKey{e.Ref.Tenant, e.Ref.ID}) {
 		if ends(s.caller.Device) {
+			h.drainInboxes() // A device that signs itself out gets its reply first.
 			s.Disconnect(why)
 		}
 	}

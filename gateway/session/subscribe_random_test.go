@@ -51,6 +51,9 @@ func TestSubscribe_RandomOperations(t *testing.T) {
 func newWatchSimulation(t *testing.T, seed uint64) *watchSimulation {
 	sim := &watchSimulation{fixture: newFixture(t), t: t, rnd: rand.New(rand.NewPCG(seed, 1)), users: []string{"ann", "bob", "cid", "dan"}}
 	OutQueueBytes.Set(&sim.policy, 4<<10)
+	if seed%3 != 0 {
+		sim.inbox = sim.hub.NewInbox()
+	}
 	if seed%2 == 0 {
 		entity.MaxChannels.Set(&sim.policy, 2) // There are four conversations.
 	}
@@ -79,6 +82,8 @@ func (sim *watchSimulation) step() {
 		for range 1 + sim.rnd.IntN(8) {
 			sim.answer()
 		}
+	case n < 48:
+		sim.drain()
 	case n < 60:
 		f.line.window = sim.rnd.IntN(3000)
 		f.line.session.Flush()

@@ -97,6 +97,7 @@ func (x *subscriberIndex) appendAll(to []*Session, ref entity.Ref) []*Session {
 // publishing goroutine may call it, and must clear the slice afterward.
 func (h *Hub) subscribersOf(ref entity.Ref) []*Session {
 	if !h.subscribers.ensure(ref) {
+		h.drainInboxes() // Earlier events may add the channel to sessions.
 		// Sessions that subscribe during the scan add themselves, because the entry now exists.
 		h.metrics.searches.Inc()
 		h.buildIndex(ref)

@@ -358,6 +358,9 @@ func (c *conn) message(m wire.Message) bool {
 		c.session.Fail(&wire.Error{Code: wire.CloseUnsupported, Msg: session.BadKind.Reason})
 	default:
 		c.session.Receive(m.Data)
+		if c.loop.inbox.Len() > 0 { // A throttled command is answered at once.
+			c.loop.wake()
+		}
 		c.checkAuthenticated()
 	}
 	return true
@@ -400,6 +403,9 @@ func (c *conn) abort() {
 // Dirty adds the connection to its loop's list of dirty connections. It implements
 // session.Conn.
 func (c *conn) Dirty() { c.loop.markDirty(c) }
+
+// Inbox implements session.InboxConn.
+func (c *conn) Inbox() *session.Inbox { return c.loop.inbox }
 
 // Write writes to the socket and returns how many bytes are not sent yet. It implements
 // session.Conn.

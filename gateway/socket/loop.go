@@ -18,6 +18,7 @@ import (
 type loop struct {
 	server  *Server
 	gnet    gnet.EventLoop
+	inbox   *session.Inbox
 	shedder loadShedder
 
 	count    atomic.Int32 // number of connections
@@ -79,6 +80,7 @@ func (l *loop) Run(context.Context) error {
 	began := time.Now()
 	defer l.finishRun(began)
 	l.shedder.beginRound(began)
+	l.inbox.Drain()
 	if l.retries.Swap(false) {
 		l.retry()
 	}
@@ -111,10 +113,13 @@ func (l *loop) finishRun(began time.Time) {
 
 func (l *loop) allowRun() {
 	l.woken.Store(false)
-	if l.hasDirty.Load() || l.ticked.Load() || l.retries.Load() {
+	if l.hasOutput() || l.ticked.Load() || l.retries.Load() {
 		l.wake()
 	}
 }
+
+// hasOutput reports whether the loop has anything to deliver or to write.
+func (l *loop) hasOutput() bool { return l.inbox.Len() > 0 || l.hasDirty.Load() }
 
 // flushDirty writes the queue of each dirty connection.
 func (l *loop) flushDirty() {

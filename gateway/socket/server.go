@@ -297,7 +297,7 @@ func (s *Server) start() {
 // Flush wakes each loop that has something to write. It implements session.Flusher.
 func (s *Server) Flush() {
 	for _, l := range *s.loops.Load() {
-		if l.hasDirty.Load() {
+		if l.hasOutput() {
 			l.wake()
 		}
 	}
@@ -313,7 +313,7 @@ func (s *Server) loopOf(of gnet.EventLoop) *loop {
 			return l
 		}
 	}
-	l := &loop{server: s, gnet: of}
+	l := &loop{server: s, gnet: of, inbox: s.cfg.Hub.NewInbox()}
 	all = append(slices.Clone(all), l)
 	s.loops.Store(&all)
 	return l
