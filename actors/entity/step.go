@@ -93,6 +93,7 @@ func (m *Memory) Step(r *Registry, c *Call, env Env) Outcome {
 	out := m.recoverStep(func() Outcome { return m.step(r, c, env, func(tx *Tx) { began = tx }) })
 	if out.Asks != nil && began != nil {
 		out.Quotas = began.quotas
+		began.end()
 	}
 	return out
 }

@@ -93,6 +93,8 @@ func (tx *Tx) drop(from, through, change uint64) {
 // applyRangeDelete applies a deletion to the memory, and returns its write.
 func (m *Memory) applyRangeDelete(c rangeDelete) Write {
 	c.version = m.version
+	m.packed = nil
+	m.needsPacking = true
 	for key, s := range m.rows {
 		if inRange(key, c.lower, c.upper) {
 			m.cacheRow(key, &slot{version: max(s.version, m.version)})

@@ -37,7 +37,8 @@ type Activation struct {
 	calls    int           // number of unfinished client calls
 	used     time.Duration // Clock.Elapsed when the last job finished
 	bytes    int           // memory use after the last job
-	lruEntry *list.Element // in the shard's lru
+	lruEntry *list.Element // in the shard's lru; nil once unloaded
+	isRecent bool          // it is in the shard's recent list
 }
 
 // Ref returns the entity's address.
@@ -262,9 +263,10 @@ func (c *Core) enqueue(a *Activation, it commitItem, now time.Duration) {
 		a.calls--
 	}
 	a.used = now
-	c.touch(s, a)
 	if a.queued == 0 && a.memory.Empty() && a.quotas == nil { // A room has no log.
 		c.passivate(s, a)
+	} else {
+		c.touch(s, a)
 	}
 	s.mu.Unlock()
 	if call := it.job.call; call != nil && call.Method.Deferrable && c.CommitDelay > 0 {
@@ -316,6 +318,7 @@ func (c *Core) repliesEarly(it *commitItem) bool {
 func (c *Core) passivate(s *shard, a *Activation) {
 	delete(s.activations, a.Ref())
 	s.lru.Remove(a.lruEntry)
+	a.lruEntry = nil
 	c.loaded.Add(-int64(a.bytes))
 	c.Scheduler.Stop(a)
 	c.metrics.entities.Dec()
@@ -335,30 +338,60 @@ func (c *Core) Tick() {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		for _, a := range s.activations {
-			if a.queued > 0 || now-a.used < c.idleTimeout(a.Ref()) {
-				continue
-			}
-			// No job is running, so its memory may be used here.
-			a.memory.MarkDurable(a.durable.Load())
-			if a.memory.Pending() && !c.Mutant.Is(mutant.PassivatePending) {
-				continue
-			}
-			c.passivate(s, a)
-		}
+		c.shrinkIdle(s, now)
+		c.unloadIdle(s, now)
 		s.mu.Unlock()
 	}
 }
 
-// idleTimeout returns how long an idle entity stays loaded.
-func (c *Core) idleTimeout(ref entity.Ref) time.Duration {
-	if c.Deletions().Has(ref.Tenant) {
-		return 0
+// shrinkIdle compacts the entities that have just become idle, or unloads them if they are short-lived. s.mu is held.
+func (c *Core) shrinkIdle(s *shard, now time.Duration) {
+	var busy []*Activation
+	for _, a := range s.recent {
+		switch {
+		case a.lruEntry == nil: // It has been unloaded.
+		case now-a.used < c.ShortIdleAfter || !a.canUnload():
+			busy = append(busy, a)
+		case c.ShortLived != nil && c.ShortLived(a.Ref()):
+			c.passivate(s, a)
+		default:
+			a.isRecent = false
+			a.memory.Compact()
+			c.countBytes(a)
+		}
 	}
-	if c.ShortLived != nil && c.ShortLived(ref) {
-		return c.ShortIdleAfter
+	s.recent = busy
+}
+
+// unloadIdle unloads the entities that have been idle for IdleAfter, or whose tenant is being deleted. s.mu is held.
+func (c *Core) unloadIdle(s *shard, now time.Duration) {
+	deletions := c.Deletions()
+	checkAll := s.deletionsVersion != deletions.Version
+	s.deletionsVersion = deletions.Version
+	for entry := s.lru.Front(); entry != nil; {
+		a := entry.Value.(*Activation)
+		entry = entry.Next()
+		isDeleted := deletions.Has(a.Ref().Tenant)
+		switch {
+		case !isDeleted && now-a.used < c.IdleAfter:
+			if !checkAll {
+				return // The others were used later.
+			}
+		case a.canUnload():
+			c.passivate(s, a)
+		case isDeleted:
+			s.deletionsVersion = 0 // Check again at the next tick.
+		}
 	}
-	return c.IdleAfter
+}
+
+// canUnload reports whether an entity has no jobs, and all of its writes are durable. Its shard's mu must be held.
+func (a *Activation) canUnload() bool {
+	if a.queued > 0 {
+		return false
+	}
+	a.memory.MarkDurable(a.durable.Load()) // No job is running, so its memory may be used here.
+	return !a.memory.Pending() || a.core.Mutant.Is(mutant.PassivatePending)
 }
 
 // recordFaults logs and counts the faults of a Step.
@@ -392,6 +425,15 @@ func (c *Core) LoadedBytes() int64 { return c.loaded.Load() }
 // with s.mu held.
 func (c *Core) touch(s *shard, a *Activation) {
 	s.lru.MoveToBack(a.lruEntry)
+	if !a.isRecent {
+		a.isRecent = true
+		s.recent = append(s.recent, a)
+	}
+	c.countBytes(a)
+}
+
+// countBytes updates an entity's share of Core.loaded.
+func (c *Core) countBytes(a *Activation) {
 	if bytes := activationBytes + a.memory.Bytes(); bytes != a.bytes {
 		c.loaded.Add(int64(bytes - a.bytes))
 		a.bytes = bytes
@@ -429,11 +471,8 @@ func (c *Core) evict() {
 func (s *shard) evictionCandidate() *Activation {
 	for range min(s.lru.Len(), maxEvictionProbes) {
 		a := s.lru.Front().Value.(*Activation)
-		if a.queued == 0 { // No job is running, so its memory may be used here.
-			a.memory.MarkDurable(a.durable.Load())
-			if !a.memory.Pending() {
-				return a
-			}
+		if a.canUnload() {
+			return a
 		}
 		s.lru.MoveToBack(a.lruEntry)
 	}

@@ -153,6 +153,7 @@ type Config struct {
 	// ShortLived, if set, selects entities to unload after only ShortIdleAfter (default 500 ms). This
 	// suits users, whose devices connect and then stay idle for hours. With 15,000 idle connections (kith
 	// load idle --spawn), it reduced memory per connection from 9.1 KiB to 4.3-5.7 KiB.
+	// All other entities are compacted after that time.
 	ShortLived     func(entity.Ref) bool
 	ShortIdleAfter time.Duration
 
@@ -231,8 +232,11 @@ type Core struct {
 type shard struct {
 	mu          sync.Mutex // guards the fields below; held for a few instructions
 	activations map[entity.Ref]*Activation
-	lru         list.List // of the activations, the least recently used first
+	lru         list.List     // of the activations, the least recently used first
+	recent      []*Activation // those that were used since they were last compacted
 	queue       []commitItem
+
+	deletionsVersion uint64 // the Deletions whose entities have all been unloaded
 }
 
 // NewCore opens a single node on a store. It assigns numbers to new tenants, and loads undelivered tells.

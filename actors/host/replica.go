@@ -72,7 +72,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
-	r.lastWrites.before = revision
+	r.lastWrites.init(revision, cfg.MaxLoadedBytes/lastWriteShare)
 	r.published.Store(revision)
 	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "synchronized with time servers")
 	if err = r.numberTenants(view, revision); err == nil && r.LoadStoredTenants != nil {
@@ -251,20 +251,4 @@ func (r *Replica) recoverCallback() {
 		r.metrics.panics.Inc()
 		r.Log.Error("callback panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 	}
-}
-
-// lastWrites tracks an upper bound on each entity's last write revision, in a fixed 512 KiB. Entities
-// share slots, so a result can be too high but never too low.
-type lastWrites struct {
-	before uint64 // the last commit before the node started
-	at     [1 << 16]atomic.Uint64
-}
-
-// record must be called before the commit becomes visible.
-func (w *lastWrites) record(entityID, revision uint64) {
-	w.at[entityID%uint64(len(w.at))].Store(revision)
-}
-
-func (w *lastWrites) last(ref entity.Ref) uint64 {
-	return max(w.before, w.at[ref.ID%uint64(len(w.at))].Load())
 }

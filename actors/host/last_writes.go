@@ -1,0 +1,60 @@
+package host
+
+import (
+	"cmp"
+	"sync"
+
+	"kith/actors/entity"
+)
+
+// lastWrites tracks the revision of each entity's last write, so that a sync or a badge count can skip the chats that
+// have not changed. For an entity that it has forgotten, it returns an upper bound.
+type lastWrites struct {
+	generationSize int // entities per generation of a stripe
+	stripes        [lastWriteStripes]lastWriteStripe
+}
+
+const (
+	lastWriteStripes = 64
+	// lastWriteBytes is the memory per tracked entity.
+	lastWriteBytes = 32
+	// lastWriteShare limits lastWrites to 1/lastWriteShare of Config.MaxLoadedBytes.
+	lastWriteShare = 16
+)
+
+// A lastWriteStripe has two generations. When the young one is full, the old one is forgotten.
+type lastWriteStripe struct {
+	mu         sync.Mutex        // guards the fields below
+	young, old map[uint64]uint64 // revisions by entity number
+	oldUntil   uint64            // no revision in old is higher
+	forgotten  uint64            // no other entity was written after this revision
+}
+
+// init sets the last commit before the node started, and the memory limit in bytes.
+func (w *lastWrites) init(revision uint64, maxBytes int64) {
+	w.generationSize = max(1, int(maxBytes/lastWriteBytes/lastWriteStripes/2))
+	for i := range w.stripes {
+		w.stripes[i] = lastWriteStripe{young: map[uint64]uint64{}, oldUntil: revision, forgotten: revision}
+	}
+}
+
+// record must be called before the commit becomes visible.
+func (w *lastWrites) record(entityID, revision uint64) {
+	s := &w.stripes[entityID%lastWriteStripes]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.young[entityID] = revision
+	if len(s.young) >= w.generationSize {
+		s.forgotten = s.oldUntil
+		s.old = s.young
+		s.oldUntil = revision
+		s.young = map[uint64]uint64{}
+	}
+}
+
+func (w *lastWrites) last(ref entity.Ref) uint64 {
+	s := &w.stripes[ref.ID%lastWriteStripes]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cmp.Or(s.young[ref.ID], s.old[ref.ID], s.forgotten)
+}
