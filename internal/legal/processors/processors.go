@@ -15,6 +15,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/net/publicsuffix"
 
@@ -80,11 +81,22 @@ func namesIn(data reflect.Value) (names []string) {
 		}
 		return names
 	}
-	for f := range data.Type().Fields() {
+	return jsonFields(data.Type())
+}
+
+// jsonFieldCache maps a struct type to the result of jsonFields.
+var jsonFieldCache sync.Map
+
+func jsonFields(t reflect.Type) (names []string) {
+	if cached, ok := jsonFieldCache.Load(t); ok {
+		return cached.([]string)
+	}
+	for f := range t.Fields() {
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); (f.IsExported() || f.Anonymous) && name != "-" {
 			names = append(names, cmp.Or(name, f.Name))
 		}
 	}
+	jsonFieldCache.Store(t, names)
 	return names
 }
 

@@ -90,6 +90,9 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	}
 	a := f.net.post(ctx, true, f.url+"/v1/projects/"+url.PathEscape(f.account.Project)+"/messages:send",
 		http.Header{"Authorization": {"Bearer " + token.AccessToken}, "Content-Type": {"application/json"}}, body)
+	if a.outcome == accepted {
+		return a
+	}
 	switch code := fcmError(a.body); {
 	case code == "UNREGISTERED":
 		return a.asGone()

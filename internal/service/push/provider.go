@@ -63,7 +63,7 @@ type sendResult struct {
 // providers creates the configured providers and loads their keys. Errors start with the setting's key.
 func (c Config) providers(net *httpClient) (map[pb.PushAddress_Provider]provider, error) {
 	all := map[pb.PushAddress_Provider]provider{
-		pb.PushAddress_WEB_PUSH: &webPush{net: net, private: c.InsecureEndpoints, contact: cmp.Or(c.Contact, noContact)},
+		pb.PushAddress_WEB_PUSH: newWebPush(net, c),
 	}
 	var err error
 	if c.Offer().FCM {

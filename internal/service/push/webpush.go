@@ -1,19 +1,21 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"encoding/base64"
-	"errors"
 	"net/http"
 	"net/url"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
 
-	"github.com/SherClockHolmes/webpush-go"
+	"github.com/ergochat/webpush-go/v2"
+	"github.com/golang-jwt/jwt/v5"
 
 	"kith/actors/pb"
+	"kith/gateway/ratelimit"
 	"kith/internal/legal/processors"
 	"kith/internal/outbound"
 )
@@ -23,6 +25,12 @@ const (
 	padToBytes = 256
 	// overheadBytes is the size of a message's header and authentication tag (RFC 8291, section 4).
 	overheadBytes = 86 + 16
+
+	// A VAPID token is valid for vapidTTL, which is half of the maximum, and is used for vapidReuse.
+	vapidTTL   = 12 * time.Hour
+	vapidReuse = time.Hour
+	// maxVAPIDTokens limits a tenant's cached tokens, because users can name any push service.
+	maxVAPIDTokens = 64
 )
 
 // webPush sends to browsers (RFC 8030), with encryption (RFC 8291) and VAPID (RFC 8292).
@@ -30,7 +38,17 @@ type webPush struct {
 	net     *httpClient
 	private bool
 	contact string
-	key     *ecdsa.PrivateKey // set by Serve
+	key     *ecdsa.PrivateKey                    // set by Serve
+	tokens  *ratelimit.Cache[string, vapidToken] // by origin
+}
+
+type vapidToken struct {
+	header   string
+	signedAt time.Time
+}
+
+func newWebPush(net *httpClient, c Config) *webPush {
+	return &webPush{net: net, private: c.InsecureEndpoints, contact: cmp.Or(c.Contact, noContact), tokens: ratelimit.NewCache[string, vapidToken](maxVAPIDTokens)}
 }
 
 func (w *webPush) send(ctx context.Context, p *payload) sendResult {
@@ -44,7 +62,15 @@ func (w *webPush) send(ctx context.Context, p *payload) sendResult {
 	if endpoint.Scheme == "https" { // The VAPID audience is the origin in canonical form.
 		endpoint.Host = strings.TrimSuffix(strings.ToLower(endpoint.Host), ":443")
 	}
-	result := w.net.do(ctx, w.private, func(c *http.Client) error { return w.post(c, endpoint, p) })
+	header, err := w.header(endpoint, p)
+	if err != nil {
+		return failed(err)
+	}
+	body, err := encryptForBrowser(p)
+	if err != nil {
+		return failed(err)
+	}
+	result := w.net.post(ctx, w.private, endpoint.String(), header, body)
 	switch {
 	case result.status == http.StatusNotFound, result.status == http.StatusGone:
 		return result.asGone()
@@ -56,39 +82,52 @@ func (w *webPush) send(ctx context.Context, p *payload) sendResult {
 	return result
 }
 
-func (w *webPush) post(c *http.Client, endpoint *url.URL, p *payload) error {
-	private, privateErr := w.key.Bytes()
-	public, publicErr := w.key.PublicKey.Bytes()
-	if err := errors.Join(privateErr, publicErr); err != nil {
-		return err
-	}
-	options := &webpush.Options{
-		HTTPClient:      headerCheck{c},
-		RecordSize:      uint32(overheadBytes + (len(p.text)/padToBytes+1)*padToBytes),
-		Subscriber:      strings.TrimPrefix(w.contact, "mailto:"), // The library adds the scheme.
-		Topic:           p.CollapseKey,
-		TTL:             int(p.ttl() / time.Second),
-		Urgency:         webpush.UrgencyNormal,
-		VAPIDPrivateKey: base64.RawURLEncoding.EncodeToString(private),
-		VAPIDPublicKey:  base64.RawURLEncoding.EncodeToString(public),
-	}
-	if p.shows() {
-		options.Urgency = webpush.UrgencyHigh
-	}
-	if p.isCall() { // Chrome's push service is FCM, which can delay collapsible messages.
-		options.Topic = ""
-	}
-	to := &webpush.Subscription{Endpoint: endpoint.String(), Keys: webpush.Keys{Auth: p.Address.Auth, P256dh: p.Address.P256Dh}}
-	_, err := webpush.SendNotification(slices.Clip(p.text), to, options) // The library appends to the text.
-	return err
-}
-
-// headerCheck rejects requests with a header that processors.WebPush does not declare.
-type headerCheck struct{ client *http.Client }
-
-func (h headerCheck) Do(req *http.Request) (*http.Response, error) {
-	if err := processors.WebPush.Admit(req.Header); err != nil {
+// header returns the HTTP header of a notification.
+func (w *webPush) header(endpoint *url.URL, p *payload) (http.Header, error) {
+	authorization, err := w.authorization(endpoint.Scheme + "://" + endpoint.Host)
+	if err != nil {
 		return nil, err
 	}
-	return h.client.Do(req)
+	header := http.Header{
+		"Authorization":    {authorization},
+		"Content-Encoding": {"aes128gcm"},
+		"Content-Type":     {"application/octet-stream"},
+		"Ttl":              {strconv.Itoa(int(p.ttl() / time.Second))},
+		"Urgency":          {"normal"},
+	}
+	if p.shows() {
+		header.Set("Urgency", "high")
+	}
+	if !p.isCall() { // Chrome's push service is FCM, which can delay collapsible messages.
+		header.Set("Topic", p.CollapseKey)
+	}
+	return header, processors.WebPush.Admit(header)
+}
+
+// authorization returns the VAPID header for a push service. It reuses a recent signature, as RFC 8292 §5 recommends.
+func (w *webPush) authorization(origin string) (string, error) {
+	now := w.net.now().Round(0) // The token's expiry follows the wall clock.
+	if cached := w.tokens.Get(origin); now.Sub(cached.signedAt).Abs() < vapidReuse {
+		return cached.header, nil
+	}
+	claims := jwt.MapClaims{"aud": origin, "exp": now.Add(vapidTTL).Unix(), "sub": w.contact}
+	token, err := jwt.NewWithClaims(jwt.SigningMethodES256, claims).SignedString(w.key)
+	if err != nil {
+		return "", err
+	}
+	public, err := w.key.PublicKey.Bytes()
+	if err != nil {
+		return "", err
+	}
+	header := "vapid t=" + token + ", k=" + base64.RawURLEncoding.EncodeToString(public)
+	w.tokens.Put(origin, vapidToken{header, now})
+	return header, nil
+}
+
+func encryptForBrowser(p *payload) ([]byte, error) {
+	keys, err := webpush.DecodeSubscriptionKeys(p.Address.Auth, p.Address.P256Dh)
+	if err != nil {
+		return nil, err
+	}
+	return webpush.EncryptNotification(p.text, keys, uint32(overheadBytes+(len(p.text)/padToBytes+1)*padToBytes))
 }
