@@ -34,6 +34,13 @@ async function inviteByLink(ann, bob) {
   await bob.reads('Hello Bob');
 }
 
+async function changeNetwork(ann, bob) {
+  bob.proxy.silenceSockets();
+  await ann.writes('Are you on the bus?');
+  await bob.window.evaluate(() => dispatchEvent(new Event('online')));
+  await bob.reads('Are you on the bus?');
+}
+
 async function startSecretChat(ann, bob, photo) {
   await ann.presses(/^More$/);
   await ann.presses(/^Start secret chat$/);
@@ -69,6 +76,7 @@ async function continueSecretChat(ann, bob) {
 async function firstDay([ann, bob], photo, profile) {
   const offersEncryption = profile !== 'easemob';
   await inviteByLink(ann, bob);
+  await changeNetwork(ann, bob);
   if (offersEncryption) await startSecretChat(ann, bob, photo);
   await sharePhotoInGroup(ann, bob, photo);
   for (const person of [ann, bob]) {

@@ -81,6 +81,11 @@ export class RecordingProxy {
     }
   }
 
+  /** silenceSockets stops the traffic of the open WebSockets without closing them, as a change of network does. */
+  silenceSockets() {
+    for (const socket of this.#sockets) socket.unpipe();
+  }
+
   close() {
     for (const socket of this.#sockets) socket.destroy();
     this.server.close().closeAllConnections();
