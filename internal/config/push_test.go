@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-func TestPushURL_MustBeHTTPSOrigin(t *testing.T) {
+func TestPushURL_MustBeLocalHTTPSOrigin(t *testing.T) {
 	for value, want := range map[string]bool{
-		"https://proxy.example":          true,
-		"https://[::1]:8443":             true,
-		"http://proxy.example":           false,
-		"https://":                       false,
-		"https://proxy.example/":         false,
-		"https://ann:pass@proxy.example": false,
+		"https://outside.example":    false,
+		"https://[::1]:8443":         true,
+		"http://127.0.0.1":           false,
+		"https://":                   false,
+		"https://127.0.0.1/":         false,
+		"https://ann:pass@127.0.0.1": false,
 	} {
 		var tenant Tenant
 		tenant.Push.FCM.URL = value

@@ -3,6 +3,7 @@ package push
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/url"
 	"strings"
 	"time"
@@ -39,8 +40,8 @@ type FCM struct {
 	KeyFile string `toml:"key_file"`
 	// Key is the key itself. Stored tenants use it instead of KeyFile.
 	Key string `toml:"-"`
-	// URL replaces Google's address, for a proxy or a load test. It must use HTTPS. It can be a private
-	// address, so stored tenants cannot set it. Default: https://fcm.googleapis.com.
+	// URL replaces Google's address, for a load test. It must use HTTPS and a loopback
+	// address. Stored tenants cannot set it. Default: https://fcm.googleapis.com.
 	URL string `toml:"url"`
 }
 
@@ -103,13 +104,14 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// checkOrigin returns an error unless the setting is empty or an HTTPS origin.
+// checkOrigin returns an error unless the setting is empty or a local HTTPS origin. Any other host would receive
+// notifications without appearing in the register of processors.
 func checkOrigin(key, value string) error {
 	u, err := url.Parse(value)
-	if value == "" || err == nil && u.Hostname() != "" && value == "https://"+u.Host {
+	if value == "" || err == nil && net.ParseIP(u.Hostname()).IsLoopback() && value == "https://"+u.Host {
 		return nil
 	}
-	return fmt.Errorf("%s must have the form https://HOST or https://HOST:PORT", key)
+	return fmt.Errorf("%s must have the form https://127.0.0.1:PORT", key)
 }
 
 // CheckFiles verifies that the key files are readable and valid. Errors start with the setting's key.

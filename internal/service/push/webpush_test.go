@@ -20,6 +20,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -212,4 +213,28 @@ func TestWebPush_LimitsDialsToUnknownServices(t *testing.T) {
 	fx.register("cy", subscription(newFakeProvider(t, true).URL+"/cy"))
 	fx.say(fx.direct("cy"), "hello")
 	fx.counted("web_push", "unreachable", 1)
+}
+
+func TestWebPush_ReusesTokenPerService(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	w := newWebPush(&httpClient{now: func() time.Time { return now }}, Config{})
+	w.key = entity.Secret{}.PushKey(1)
+	header := func(origin string) string {
+		h, err := w.authorization(origin)
+		must(t, err)
+		return h
+	}
+	first := header("https://a.example")
+	if header("https://b.example") == first {
+		t.Error("two push services got the same token")
+	}
+	now = now.Add(vapidReuse - time.Second)
+	if header("https://a.example") != first {
+		t.Error("a recent token was signed again")
+	}
+	now = now.Add(time.Second)
+	if header("https://a.example") == first {
+		t.Error("an old token was reused")
+	}
 }
