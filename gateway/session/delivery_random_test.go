@@ -225,6 +225,7 @@ func (m *modelClient) leaveOrJoin(fx *fixture, ref entity.Ref) {
 func (m *modelClient) finish(fx *fixture, fc *fakeConn) {
 	m.t.Helper()
 	fx.full = false
+	fx.drain() // This may close a session whose socket is full.
 	if fc.session.state != connected {
 		fc.session.Closed()
 		fc = fx.open(wire.JSON)

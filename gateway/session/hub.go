@@ -48,9 +48,20 @@ const userShards = 64
 
 // A userShard is one lock stripe of the index from users to sessions.
 type userShard struct {
-	mu       sync.RWMutex           // guards the fields below
-	sessions map[userKey][]*Session // oldest first; slices are copied on write
+	mu       sync.RWMutex // guards the fields below
+	sessions map[userKey]userSessions
 }
+
+// userSessions holds the sessions of a connected user.
+type userSessions struct {
+	all []*Session // oldest first; copied on write
+
+	// These repeat all[0] and its inbox, which saves the publisher two cache misses per recipient (kith load day).
+	first      *Session
+	firstInbox *Inbox
+}
+
+func newUserSessions(all []*Session) userSessions { return userSessions{all, all[0], all[0].inbox} }
 
 type userKey struct {
 	tenant entity.Tenant
@@ -79,7 +90,7 @@ func NewHub(cfg Config) (*Hub, error) {
 	}
 	h.metrics = newMetrics(h.Config)
 	for i := range h.users {
-		h.users[i].sessions = map[userKey][]*Session{}
+		h.users[i].sessions = map[userKey]userSessions{}
 	}
 	return h, nil
 }
@@ -129,16 +140,14 @@ func (h *Hub) Published(e *entity.Event) {
 	}
 	p := &publication{Event: h.Registry.ForAudience(e), hub: h}
 	for _, number := range e.Audience.Users {
-		for _, s := range h.sessions(userKey{e.Ref.Tenant, number}) {
-			p.deliverTo(s, true)
-		}
+		p.deliverToUser(h.user(userKey{e.Ref.Tenant, number}))
 	}
 	// These sessions may add the channel, and the subscriber index must list them before the next event.
 	mustDrain := p.recipients > 0 && e.Seq != 0 && h.subscribers.has(e.Ref)
 	if e.Audience.Subscribers {
 		for _, s := range h.recipients(e) {
 			if _, heard := slices.BinarySearch(e.Audience.Users, s.caller.Number); !heard {
-				p.deliverTo(s, false)
+				p.deliverTo(s, s.inbox, false)
 			}
 		}
 		clear(h.watchers) // Let closed sessions be garbage collected.
@@ -158,19 +167,29 @@ type publication struct {
 	recipients int    // sessions so far; used only by the publishing goroutine
 }
 
-func (p *publication) deliverTo(s *Session, named bool) {
+func (p *publication) deliverToUser(u userSessions) {
+	if u.first == nil {
+		return
+	}
+	p.deliverTo(u.first, u.firstInbox, true)
+	for _, s := range u.all[1:] {
+		p.deliverTo(s, s.inbox, true)
+	}
+}
+
+func (p *publication) deliverTo(s *Session, inbox *Inbox, named bool) {
 	if p.recipients == 0 {
 		p.channel = p.hub.channelOf(p.Event)
 	}
 	d := delivery{session: s, event: p, named: named, urgency: p.urgency()}
 	p.recipients++
-	if s.inbox == nil {
+	if inbox == nil {
 		p.hub.encoder.deliver(d)
 		return
 	}
-	s.inbox.add(d, p.Revision)
-	if s.inbox.Len() >= maxInboxLength {
-		s.inbox.Drain()
+	inbox.add(d, p.Revision)
+	if inbox.Len() >= maxInboxLength {
+		inbox.Drain()
 	}
 }
 
@@ -197,7 +216,9 @@ func (h *Hub) shard(k userKey) *userShard {
 }
 
 // sessions returns a user's sessions. The caller must not modify the slice.
-func (h *Hub) sessions(k userKey) []*Session {
+func (h *Hub) sessions(k userKey) []*Session { return h.user(k).all }
+
+func (h *Hub) user(k userKey) userSessions {
 	u := h.shard(k)
 	u.mu.RLock()
 	defer u.mu.RUnlock()
@@ -208,8 +229,8 @@ func (h *Hub) sessions(k userKey) []*Session {
 func (u *userShard) appendAll(to []*Session) []*Session {
 	u.mu.RLock()
 	defer u.mu.RUnlock()
-	for _, all := range u.sessions {
-		to = append(to, all...)
+	for _, user := range u.sessions {
+		to = append(to, user.all...)
 	}
 	return to
 }
@@ -221,7 +242,7 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 	u := h.shard(k)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	all := append(slices.Clone(u.sessions[k]), s)
+	all := append(slices.Clone(u.sessions[k].all), s)
 	if len(all) == 1 {
 		came = h.presence.markOnline(s.caller)
 	}
@@ -230,9 +251,9 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 		tooMany = all[old]
 		all = slices.Delete(all, old, old+1)
 	}
-	h.count.Add(int64(len(all) - len(u.sessions[k])))
-	h.Requests.AddConnections(s.caller.Tenant, len(all)-len(u.sessions[k]))
-	u.sessions[k] = all
+	h.count.Add(int64(len(all) - len(u.sessions[k].all)))
+	h.Requests.AddConnections(s.caller.Tenant, len(all)-len(u.sessions[k].all))
+	u.sessions[k] = newUserSessions(all)
 	return tooMany, came
 }
 
@@ -262,7 +283,7 @@ func (h *Hub) unregister(s *Session) {
 	k := keyOf(s.caller)
 	u := h.shard(k)
 	u.mu.Lock()
-	i := slices.Index(u.sessions[k], s)
+	i := slices.Index(u.sessions[k].all, s)
 	if i >= 0 {
 		h.count.Add(-1)
 		h.Requests.AddConnections(s.caller.Tenant, -1)
@@ -271,11 +292,11 @@ func (h *Hub) unregister(s *Session) {
 	defer u.mu.Unlock()
 	switch {
 	case i < 0:
-	case len(u.sessions[k]) == 1:
+	case len(u.sessions[k].all) == 1:
 		delete(u.sessions, k)
 		h.presence.markOffline(s.caller, h.Now().Add(h.PresenceDelay))
 	default:
-		u.sessions[k] = slices.Delete(slices.Clone(u.sessions[k]), i, i+1)
+		u.sessions[k] = newUserSessions(slices.Delete(slices.Clone(u.sessions[k].all), i, i+1))
 	}
 }
 

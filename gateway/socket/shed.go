@@ -20,7 +20,8 @@ type loadShedder struct {
 }
 
 const (
-	maxRound = 500 * time.Millisecond
+	// maxRound also limits the time of a reconnect, which takes about five rounds.
+	maxRound = 250 * time.Millisecond
 	// minRoundCalls keeps an idle period or a paused process from counting as overload.
 	minRoundCalls = 4096
 )
