@@ -14,8 +14,8 @@ type packedRows []byte
 const (
 	// maxPackedBytes keeps a search through packedRows faster than a read of the store.
 	maxPackedBytes = 4 << 10
-	// maxRowsToPack excludes busy groups, which would soon have to read most of their rows again.
-	maxRowsToPack = 64
+	// maxRowsToPack excludes large groups, which would soon have to read most of their rows again.
+	maxRowsToPack = 256
 	// sizeOfMissing is the value's size in a row that does not exist. Real keys and values are shorter.
 	sizeOfMissing = 0xFF
 )

@@ -13,7 +13,7 @@ import (
 )
 
 // A command must read the same values from a table as from a map that models it, whether the rows are stored, pending,
-// cached or written by the current Step.
+// cached, packed or written by the current Step.
 func TestMemory_ReadsPendingWrites(t *testing.T) {
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 3))
@@ -31,6 +31,11 @@ func TestMemory_ReadsPendingWrites(t *testing.T) {
 				w.memory(one).DropCache()
 			case 3:
 				w.take(w.memory(one), entity.Outcome{Version: w.memory(one).Version()})
+			case 4, 5:
+				w.settle()
+				w.memory(one).Compact()
+			case 6:
+				w.memory(one).Compact() // Writes may be pending.
 			}
 			var acts []*Act
 			step := maps.Clone(model)

@@ -51,6 +51,7 @@ func (a *Activation) CheckFrozen() error { return a.memory.CheckFrozen() }
 // A Job is a unit of work for an entity: running a call, receiving a tell, clearing an inbox row, firing
 // or dead-lettering a timer, or sweeping.
 type Job struct {
+	activation       *Activation // set when the job is posted
 	call             *entity.Call
 	done             func(entity.Result)
 	id               CallID // replaces done in a cluster

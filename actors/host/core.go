@@ -376,6 +376,7 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 		s.mu.Unlock()
 		return false
 	}
+	j.activation = a
 	a.queued++
 	if j.call != nil {
 		a.calls++

@@ -26,6 +26,7 @@ type Host struct {
 	onCommitError func(error)
 
 	system           *actor.ActorSystem
+	props            *actor.Props // of all entities
 	workers          *dispatcher
 	wake             chan struct{}
 	durable          chan *Group
@@ -83,6 +84,8 @@ func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 		durable: make(chan *Group, 1), // One group is released while the next one syncs.
 	}
 	h.workers = newDispatcher(&h.running)
+	h.props = actor.PropsFromProducer(func() actor.Actor { return &entityActor{workers: h.workers} },
+		actor.WithDispatcher(h.workers), actor.WithMailbox(actor.UnboundedLockfree()))
 	registry := h.system.ProcessRegistry.LocalPIDs
 	registry.LocalPIDs = slices.Clone(registry.LocalPIDs[:registryBuckets])
 	core, err := r.NewCore(actorScheduler{h}, log)
@@ -222,11 +225,7 @@ func (h *Host) tick(ctx context.Context) {
 type actorScheduler struct{ *Host }
 
 // Spawn starts an actor for the entity.
-func (a actorScheduler) Spawn(b *Activation) {
-	props := actor.PropsFromProducer(func() actor.Actor { return &entityActor{activation: b, workers: a.workers} },
-		actor.WithDispatcher(a.workers), actor.WithMailbox(actor.UnboundedLockfree()))
-	b.Handle = a.system.Root.Spawn(props)
-}
+func (a actorScheduler) Spawn(b *Activation) { b.Handle = a.system.Root.Spawn(a.props) }
 
 // Send puts a job into the entity's mailbox.
 func (a actorScheduler) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
@@ -253,9 +252,8 @@ func (actorScheduler) After(d time.Duration, f func()) func() bool { return time
 
 // entityActor runs the jobs of one activation.
 type entityActor struct {
-	activation *Activation
-	workers    *dispatcher
-	ran        int
+	workers *dispatcher
+	ran     int
 }
 
 // Receive runs a job. The kernel recovers panics in features, so a panic here means a broken host
@@ -267,10 +265,10 @@ func (t *entityActor) Receive(ctx actor.Context) {
 	}
 	defer func() {
 		if p := recover(); p != nil {
-			t.activation.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
+			j.activation.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
 		}
 	}()
-	t.activation.Run(j)
+	j.activation.Run(j)
 	t.ran++
 	if t.ran%turnsPerWorker == 0 {
 		t.workers.addWorker()

@@ -148,7 +148,7 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		offerDemoPremium(&again)
 		return again, err
 	}
-	go n.ReleaseIdleMemory() // Runs until the node stops.
+	go n.ManageMemory() // Runs until the node stops.
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())
 	}

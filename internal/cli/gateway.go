@@ -56,7 +56,7 @@ func (c *GatewayCmd) Run() error {
 	} else if err != nil {
 		return err
 	}
-	go g.ReleaseIdleMemory() // Runs until the gateway stops.
+	go g.ManageMemory() // Runs until the gateway stops.
 	return wait(g.Log, g.Failed, signals, cfg.ShutdownTimeout, g.Stop)
 }
 

@@ -92,7 +92,7 @@ func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
 		return err
 	}
 	n.Reread = c.load
-	go n.ReleaseIdleMemory() // Runs until the node stops.
+	go n.ManageMemory() // Runs until the node stops.
 	n.AwaitClock()
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())

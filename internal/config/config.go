@@ -187,10 +187,10 @@ type Operator struct {
 // Storage configures the store. Sizes in bytes can be written as "64MiB" or "1GiB".
 type Storage struct {
 	// CacheBytes is the size of the block cache. Default 256 MiB (about 1 million messages), capped at 1/8
-	// of the machine's or cgroup's memory.
+	// of the machine's or cgroup's memory. The row cache takes another 1/16 of this size.
 	CacheBytes int64 `toml:"cache_bytes"`
 	// MemTableBytes is the size of the in-memory write buffer. Up to 4 buffers can be in use during
-	// flushes. Default 64 MiB, capped at 1/64 of memory.
+	// flushes. Default 64 MiB, capped at 8 MiB per core and 1/64 of memory.
 	MemTableBytes int64 `toml:"mem_table_bytes"`
 	// MinFreeBytes is the free disk space below which the server rejects writes. With 0, the server
 	// accepts writes until the disk is full, and then stops. Default 1 GiB, which leaves room for

@@ -41,7 +41,7 @@ func value(p policy.Policy, key string) any { return policy.KeyOf(key).Value(&p)
 func TestLoad_DefaultsToDemoTenantOnLoopback(t *testing.T) {
 	c, err := Load(Flags{}, nil)
 	must(t, err)
-	if want := Default(); !reflect.DeepEqual(c, want) {
+	if want := defaultsOnThisMachine(); !reflect.DeepEqual(c, want) {
 		t.Errorf("config = %+v\nwant %+v", c, want)
 	}
 	standard, _ := policy.Profile("standard")

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -78,6 +79,7 @@ func compose(demoProfile string, layers ...layer) (Config, error) {
 	merged := layer{name: "configuration", values: all, spell: dotted}
 	addBuiltIns(merged.values, demoProfile)
 	c := Default()
+	c.fitToCores(runtime.GOMAXPROCS(0))
 	c.fitToMemory(MemoryOf(os.DirFS("/")))
 	if problems := decode(&c, merged.values); len(problems) > 0 {
 		return Config{}, errors.Join(merged.errors(problems)...)

@@ -31,6 +31,14 @@ func (c *Config) fitToMemory(memory int64) {
 	c.MaxUnauthenticated = min(c.MaxUnauthenticated, c.MaxConnections)
 }
 
+// memTableBytesPerCore sizes the write buffers by the load that a machine can carry. Two of them are always in memory.
+const memTableBytesPerCore = 8 << 20
+
+// fitToCores scales the defaults down on a machine with few cores.
+func (c *Config) fitToCores(cores int) {
+	c.Storage.MemTableBytes = min(c.Storage.MemTableBytes, int64(cores)*memTableBytesPerCore)
+}
+
 // UnreleasedBytes returns the size limit for uncommitted rows, which use about three times their size in
 // memory. If memory is unknown, it returns 0 to select the host's default.
 func UnreleasedBytes(memory int64) int64 {

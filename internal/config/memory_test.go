@@ -1,6 +1,7 @@
 package config
 
 import (
+	"runtime"
 	"testing"
 	"testing/fstest"
 )
@@ -63,6 +64,22 @@ func TestMemoryOf_PrefersCgroupLimit(t *testing.T) {
 		}
 		if got := MemoryOf(root); got != c.want {
 			t.Errorf("%s: %d bytes, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func defaultsOnThisMachine() Config {
+	c := Default()
+	c.fitToCores(runtime.GOMAXPROCS(0))
+	return c
+}
+
+func TestDefaults_FitCores(t *testing.T) {
+	for cores, want := range map[int]int64{2: 16 << 20, 32: 64 << 20} {
+		c := Default()
+		c.fitToCores(cores)
+		if c.Storage.MemTableBytes != want {
+			t.Errorf("with %d cores, a memtable has %d bytes, want %d", cores, c.Storage.MemTableBytes, want)
 		}
 	}
 }

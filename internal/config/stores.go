@@ -19,8 +19,8 @@ import (
 
 var errKeyringChanged = errors.New("another process changed the keyring after it was unlocked; try again")
 
-// RowCacheShare sizes the row cache at 1/RowCacheShare of the block cache.
-const RowCacheShare = 16
+// rowCacheShare sizes the row cache at 1/rowCacheShare of the block cache.
+const rowCacheShare = 16
 
 // OpenStore opens the store. It creates a new store only if the data directory has never been used, which
 // it detects by the absence of the erasure list that every start and restore writes.
@@ -35,7 +35,7 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 	db, err := storage.Open(storage.Config{
 		Dir: filepath.Join(c.DataDir, datadir.Store), Keys: c.Keyring, MustExist: unused == nil, CacheBytes: c.Storage.CacheBytes,
 		MemTableBytes: c.Storage.MemTableBytes, MinFreeBytes: uint64(c.Storage.MinFreeBytes), Logger: log,
-		RowCacheBytes: c.Storage.CacheBytes / RowCacheShare,
+		RowCacheBytes: c.Storage.CacheBytes / rowCacheShare,
 	})
 	if errors.Is(err, storage.ErrMissing) {
 		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data directory", err)

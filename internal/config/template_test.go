@@ -9,6 +9,7 @@ import (
 	"os"
 	"reflect"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -197,7 +198,8 @@ func TestTemplate_IsValidAndHasAllDefaults(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if !reflect.DeepEqual(normal(c), normal(Default())) {
+		c.fitToCores(runtime.GOMAXPROCS(0)) // The template shows the value for a large machine.
+		if !reflect.DeepEqual(normal(c), normal(defaultsOnThisMachine())) {
 			t.Errorf("%s it is\n%+v, want\n%+v", name, c, Default())
 		}
 	}

@@ -188,5 +188,5 @@ func (g *Gateway) Stop(ctx context.Context) (err error) {
 	return errors.Join(err, g.internal.Shutdown(ctx))
 }
 
-// ReleaseIdleMemory is like Node.ReleaseIdleMemory.
-func (g *Gateway) ReleaseIdleMemory() { releaseIdleMemory(g.Draining) }
+// ManageMemory is like Node.ManageMemory.
+func (g *Gateway) ManageMemory() { manageMemory(g.Draining) }

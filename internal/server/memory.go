@@ -2,6 +2,7 @@ package server
 
 import (
 	"io/fs"
+	"os"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -9,15 +10,27 @@ import (
 	"kith/internal/config"
 )
 
-// gcPercent is the default for GOGC. Each message creates 2.5 KB of garbage and the live heap is small, so
-// at Go's default of 100, GC uses a sixth of a busy server's CPU. Using 200 cuts CPU time from 18 to 15 µs
-// per message (kith load direct --spawn); 400 is no better.
-const gcPercent = 200
+// Unless GOGC is set, it follows the load, so that a busy server saves CPU time and a quiet one saves memory.
+const (
+	// maxGCPercent cuts a message's CPU time from 18 to 15 µs, compared with 100 (kith load direct --spawn). 400 is no better.
+	maxGCPercent = 200
+	// At 50, garbage collection took a third of the CPU time of kith load push --members 450.
+	minGCPercent = 100
+	// The heap has room for gcInterval of garbage, and for at least minGarbageBytes (kith load day --users 5000).
+	gcInterval      = 3 * time.Second
+	minGarbageBytes = 96 << 20
+)
+
+// gcPercentFor returns GOGC for a live heap and an allocation rate.
+func gcPercentFor(liveBytes, bytesPerSecond float64) int {
+	garbage := max(minGarbageBytes, bytesPerSecond*gcInterval.Seconds())
+	return int(min(max(100*garbage/liveBytes, minGCPercent), maxGCPercent))
+}
 
 // TuneMemory sets the GC target and memory limit, unless GOGC or GOMEMLIMIT overrides them.
 func TuneMemory(getenv func(string) string, root fs.FS) {
 	if getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
+		debug.SetGCPercent(maxGCPercent)
 	}
 	if memory := config.MemoryOf(root); getenv("GOMEMLIMIT") == "" && memory > 0 {
 		debug.SetMemoryLimit(memory / config.GoShare)
@@ -37,7 +50,7 @@ const (
 )
 
 // memoryReleaser decides when to return memory to the operating system after a burst of activity.
-// Go collects only when the heap has tripled or after two minutes, so the heap would stay large
+// Go collects only when the heap has reached its goal or after two minutes, so the heap would stay large
 // after mass reconnects. With 15,000 idle connections this cut the memory per connection from
 // 4.3-5.7 to 2.7-3.0 KiB (kith load idle --spawn).
 type memoryReleaser struct {
@@ -60,22 +73,27 @@ func (r *memoryReleaser) observe(allocated uint64) bool {
 	return true
 }
 
-// ReleaseIdleMemory returns unused memory to the OS whenever the node becomes idle. It blocks until
-// shutdown starts.
-func (n *Node) ReleaseIdleMemory() { releaseIdleMemory(n.Draining) }
+// ManageMemory adjusts GOGC to the load, and returns unused memory to the OS whenever the node becomes idle. It
+// blocks until shutdown starts.
+func (n *Node) ManageMemory() { manageMemory(n.Draining) }
 
-func releaseIdleMemory(stop <-chan struct{}) {
+func manageMemory(stop <-chan struct{}) {
 	tick := time.NewTicker(idleCheckInterval)
 	defer tick.Stop()
-	allocs := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	for c := (memoryReleaser{}); ; {
 		select {
 		case <-stop:
 			return
 		case <-tick.C:
 		}
-		metrics.Read(allocs)
-		if c.observe(allocs[0].Value.Uint64()) {
+		metrics.Read(samples)
+		allocated := samples[0].Value.Uint64()
+		live := samples[1].Value.Uint64()
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(gcPercentFor(float64(live), float64(allocated-c.allocated)/idleCheckInterval.Seconds()))
+		}
+		if c.observe(allocated) {
 			debug.FreeOSMemory()
 		}
 	}

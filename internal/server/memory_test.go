@@ -28,3 +28,20 @@ func TestMemoryReleaser_ReleasesOncePerBurst(t *testing.T) {
 		}
 	}
 }
+
+func TestGCPercent_FollowsLoad(t *testing.T) {
+	for name, c := range map[string]struct {
+		liveMiB, mibPerSecond float64
+		want                  int
+	}{
+		"before the first collection": {0, 0, 200},
+		"quiet and small":             {64, 1, 150},
+		"quiet and large":             {1000, 1, 100},
+		"busy":                        {100, 40, 120},
+		"overloaded":                  {100, 500, 200},
+	} {
+		if got := gcPercentFor(c.liveMiB*(1<<20), c.mibPerSecond*(1<<20)); got != c.want {
+			t.Errorf("%s: GOGC = %d, want %d", name, got, c.want)
+		}
+	}
+}
