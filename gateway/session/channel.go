@@ -231,6 +231,9 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 	if c := s.find(e.Ref); !named && s.compactIndex(e.Ref) < 0 && (c == nil || c.stage != stageKnown || c.ending || c.needsRecheck) {
 		return false
 	}
+	if said, ok := e.Body.(*pb.RoomMessage); ok && !named && !s.hub.rooms.accepts(e.Ref, s.caller.Number, said.UserId) {
+		return false
+	}
 	frame := f.For(s.dialect)
 	if !s.out.acceptsByPriority(e, len(frame)) {
 		s.hub.metrics.signalsDropped.Inc()

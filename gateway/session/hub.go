@@ -153,8 +153,7 @@ func (h *Hub) Published(e *entity.Event) {
 		clear(h.watchers) // Let closed sessions be garbage collected.
 	}
 	h.encoder.finish()
-	_, isBlock := e.Body.(*pb.PersonBlocked) // It changes the recipients of room messages.
-	if mustDrain || isBlock {
+	if mustDrain {
 		h.drainInboxes()
 	}
 }

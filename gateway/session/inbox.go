@@ -29,7 +29,7 @@ type InboxConn interface {
 	Inbox() *Inbox
 }
 
-// maxInboxLength limits an inbox to 2 MB. If a loop falls further behind, the publisher drains its inbox.
+// maxInboxLength limits an inbox to 2 MB, plus its events. If a loop falls further behind, the publisher drains its inbox.
 const maxInboxLength = 64 << 10
 
 type deliveryBatch struct {

@@ -52,3 +52,16 @@ func TestInbox_NewMemberFollowsConversationThatBecomesLarge(t *testing.T) {
 		expect(t, fc.got(), "+c:6 @1", "c:6 #2 MemberJoined", "c:6 #3 MessageSent")
 	}
 }
+
+func TestInbox_BlockAppliesToWaitingRoomMessage(t *testing.T) {
+	fx := newFixture(t)
+	fx.inbox = fx.hub.NewInbox()
+	ref, conns := fx.room(5, "ann")
+	conns[0].watch("c:7")
+	fx.log(ref).room["ann"] = &entity.RoomAccess{Capacity: 5, Blocked: []uint64{entity.UserNumber(1, "eve")}}
+	fx.emit(entity.User(1, "ann"), "ann", &pb.PersonBlocked{UserId: "eve"})
+	fx.drain()
+	fx.sayInRoom(ref, &pb.RoomMessage{UserId: "eve"})
+	fx.settle() // The session reads its new block list only now.
+	expect(t, conns[0].got(), "u:ann #2 PersonBlocked")
+}

@@ -146,28 +146,41 @@ func (all *rooms) unseat(ref entity.Ref, number uint64) {
 	}
 }
 
-// appendRecipients appends a room's sessions, except for users who have blocked speaker. A speaker of 0
-// selects all sessions.
-func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64) []*Session {
+// appendSessions appends a room's sessions.
+func (all *rooms) appendSessions(to []*Session, ref entity.Ref) []*Session {
 	all.mu.RLock()
 	defer all.mu.RUnlock()
 	if r := all.of[ref]; r != nil {
 		for _, o := range r.occupants {
-			if _, blocked := slices.BinarySearch(o.blocked, speaker); !blocked {
-				to = append(to, o.sessions...)
-			}
+			to = append(to, o.sessions...)
 		}
 	}
 	return to
 }
 
-// recipients is like subscribersOf, but for a room message it excludes users who have blocked the sender.
+// accepts reports whether a user is in a room and has not blocked the sender. It is checked at delivery, because both can
+// change while a message waits in an Inbox.
+func (all *rooms) accepts(ref entity.Ref, user uint64, sender string) bool {
+	all.mu.RLock()
+	defer all.mu.RUnlock()
+	r := all.of[ref]
+	if r == nil || r.byNumber[user] == nil {
+		return false
+	}
+	blocked := r.byNumber[user].blocked
+	if len(blocked) == 0 {
+		return true
+	}
+	_, found := slices.BinarySearch(blocked, entity.UserNumber(ref.Tenant, sender))
+	return !found
+}
+
+// recipients is like subscribersOf, but returns the occupants for a room message.
 func (h *Hub) recipients(e *entity.Event) []*Session {
-	said, ok := e.Body.(*pb.RoomMessage)
-	if !ok {
+	if _, ok := e.Body.(*pb.RoomMessage); !ok {
 		return h.subscribersOf(e.Ref)
 	}
-	h.watchers = h.rooms.appendRecipients(h.watchers[:0], e.Ref, entity.UserNumber(e.Ref.Tenant, said.UserId))
+	h.watchers = h.rooms.appendSessions(h.watchers[:0], e.Ref)
 	return h.watchers
 }
 
@@ -184,7 +197,7 @@ func (h *Hub) tickRooms(now time.Time) {
 	for ref, crowd := range crowds {
 		e := h.Registry.Signal(ref, now, crowd)
 		f.Reset(h.Registry.Channel(ref, ""), e)
-		hearers = h.rooms.appendRecipients(hearers[:0], ref, 0)
+		hearers = h.rooms.appendSessions(hearers[:0], ref)
 		for _, s := range hearers {
 			s.deliver(e, f, false, flushNow)
 		}
