@@ -33,7 +33,9 @@ const (
 	// maxRanges limits the ranges of one partition. It is enough for a group of 500.
 	maxRanges = 2048
 	// rangeOverheadBytes is the memory of a range apart from its keys and values.
-	rangeOverheadBytes = 96
+	rangeOverheadBytes = 128
+	// maxSpareFactor keeps the capacity of a partition's list within what rangeOverheadBytes accounts for.
+	maxSpareFactor = 3
 )
 
 type partitionKey [kv.PartitionBytes]byte
@@ -84,6 +86,9 @@ func (p *partition) replace(i, j int, with ...cachedRange) {
 	s := p.stripe
 	s.bytes += memoryOf(with) - memoryOf(p.ranges[i:j])
 	p.ranges = slices.Replace(p.ranges, i, j, with...)
+	if cap(p.ranges) > maxSpareFactor*len(p.ranges) {
+		p.ranges = slices.Clone(p.ranges)
+	}
 	if len(p.ranges) == 0 {
 		delete(s.partitions, p.key)
 		return

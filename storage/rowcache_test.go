@@ -136,3 +136,30 @@ func TestRowCache_FollowsWritesAndRangeTombstones(t *testing.T) {
 		mustClose(t, d)
 	}
 }
+
+// The host trims its journal like this every second.
+func TestRowCache_SurvivesSmallDeletionAcrossPartitions(t *testing.T) {
+	d := openWithRowCache(t, 16<<20)
+	defer mustClose(t, d)
+	mustCommit(t, d, row("a", "kept"), row("b", ""), row("c", ""))
+	_, _, err := d.Get([]byte("a"))
+	must(t, err)
+	mustCommit(t, d, goneRange("b", "d"))
+	if _, found := d.rows.find([]byte("a"), nil, false, d.view.version); !found {
+		t.Error("the deletion emptied the cache")
+	}
+}
+
+func TestRowCache_FreesListOfEvictedRanges(t *testing.T) {
+	c := &rowCache{stripeBytes: 16 << 20}
+	partition := strings.Repeat("p", kv.PartitionBytes)
+	for i := range maxRanges + 1 {
+		key := fmt.Sprint(partition, i)
+		c.add([]byte(key), []byte(key+"\x00"), nil, 0)
+	}
+	p := c.lock([]byte(partition))
+	defer p.unlock()
+	if len(p.ranges) != 1 || cap(p.ranges) > maxSpareFactor {
+		t.Errorf("the list has %d ranges and room for %d", len(p.ranges), cap(p.ranges))
+	}
+}

@@ -320,6 +320,7 @@ func (c *Core) passivate(s *shard, a *Activation) {
 	delete(s.activations, a.Ref())
 	s.lru.Remove(a.lruEntry)
 	a.lruEntry = nil
+	a.memory.DropCache() // s.recent may refer to it until the next tick.
 	c.loaded.Add(-int64(a.bytes))
 	c.Scheduler.Stop(a)
 	c.metrics.entities.Dec()
