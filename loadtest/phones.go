@@ -84,6 +84,7 @@ type phoneMember struct {
 	incoming        uint64   // the last message received from another member
 	delivered, read uint64   // the markers that the server has
 	missed          uint64   // the last message sent since the user went offline, or 0
+	missedAt        int64    // when that message was acknowledged
 	pushed          []uint64 // the seqs of the notifications received
 	nextTyping      int64    // the earliest time for another typing indicator
 }
@@ -329,10 +330,18 @@ func (l *phonesLoad) onPush(provider pb.PushAddress_Provider, token string, push
 func (l *phonesLoad) findMissingPush() error {
 	for _, u := range l.phones {
 		for _, m := range u.chats {
-			if m.missed != 0 && (len(m.pushed) == 0 || slices.Max(m.pushed) < m.missed) {
-				return fmt.Errorf("%s was offline, but received no push for seq %d of conversation %d", u.name, m.missed, m.chat.ID())
+			if err := m.checkPush(); err != nil {
+				return err
 			}
 		}
+	}
+	return nil
+}
+
+// checkPush is findMissingPush for one member.
+func (m *phoneMember) checkPush() error {
+	if m.missed != 0 && (len(m.pushed) == 0 || slices.Max(m.pushed) < m.missed) {
+		return fmt.Errorf("%s was offline, but received no push for seq %d of conversation %d", m.user.name, m.missed, m.chat.ID())
 	}
 	return nil
 }

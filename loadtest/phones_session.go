@@ -19,6 +19,9 @@ import (
 // typingTime is how long a user types a message.
 const typingTime = time.Second
 
+// maxPushDelay is the time after which a notification counts as lost. It allows for one retry by the server.
+const maxPushDelay = 45 * time.Second
+
 // These minimum intervals match the SDKs.
 const (
 	typingInterval    = 3 * time.Second
@@ -62,6 +65,9 @@ func (l *phonesLoad) startSession(ctx context.Context, u *phoneUser, due int64) 
 	previous := u.session
 	u.session = s
 	for _, m := range u.chats {
+		if err := m.checkPush(); err != nil && l.pool.now()-m.missedAt > int64(maxPushDelay) {
+			l.pool.fail(err)
+		}
 		m.missed = 0 // The server drops pending notifications of a user who returns.
 	}
 	l.sessions.Go(func() { // Exits when the outbox is closed or ctx is canceled.
@@ -202,6 +208,7 @@ func (s *phoneSession) send(ctx context.Context, d draft) error {
 	for _, m := range chat.members {
 		if m.user.session == nil && m.user.leftAt < d.due {
 			m.missed = max(m.missed, resp.Seq)
+			m.missedAt = s.pool.now()
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ type AB struct {
 	Controls []*Diff // the baseline against itself; may be empty
 }
 
-// WriteTable writes the ratio of each metric that has a direction and is positive in all runs. It uses geometric
+// WriteTable writes the ratio of each metric that is positive in all runs, including the amounts of work done. It uses geometric
 // means, in which a constant advantage of the first server cancels out when the start order alternates.
 func (ab *AB) WriteTable(out io.Writer, colour bool) error {
 	first := ab.Runs[0]
@@ -25,12 +25,12 @@ func (ab *AB) WriteTable(out io.Writer, colour bool) error {
 	for _, c := range first.Changes {
 		f := c.Figure()
 		before, after, ratios := samples(ab.Runs, f.Name)
-		if f.Better == "" || len(ratios) < len(ab.Runs) {
+		if len(ratios) < len(ab.Runs) {
 			continue
 		}
 		_, _, controls := samples(ab.Controls, f.Name)
 		verdict := ""
-		if len(ratios) >= minVerdictRuns {
+		if f.Better != "" && len(ratios) >= minVerdictRuns {
 			verdict = judgeRatios(f.Better, ratios, controls)
 		}
 		lines = append(lines, []string{
