@@ -36,9 +36,9 @@ async function inviteByLink(ann, bob) {
 
 async function changeNetwork(ann, bob) {
   bob.proxy.silenceSockets();
-  await ann.writes('Are you on the bus?');
+  await ann.writes('Safe trip');
   await bob.window.evaluate(() => dispatchEvent(new Event('online')));
-  await bob.reads('Are you on the bus?');
+  await bob.reads('Safe trip');
 }
 
 async function startSecretChat(ann, bob, photo) {
