@@ -27,6 +27,7 @@ func TestPhones_DetectsWrongPushes(t *testing.T) {
 		ann, bob := &phoneMember{missed: 3}, &phoneMember{}
 		ann.chat = &phoneChat{Conversation: &simclient.Conversation{}, senders: map[uint64]*phoneMember{1: ann, 2: bob, 3: bob}}
 		l := &phonesLoad{phones: []*phoneUser{{phone: &phone{name: "ann"}, chats: map[string]*phoneMember{"c:7": ann}}}}
+		ann.user = l.phones[0]
 		err := cmp.Or(l.onPush(c.provider, pushAddress(0).Token, c.push), l.checkPushes())
 		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v through %v: got %v, want %q", c.push, c.provider, err, c.want)

@@ -97,6 +97,7 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file st
 		"max_connections=200",
 		"http.max_conns=200",
 		"storage.min_free_bytes=0",
+		"storage.cache_bytes=1MiB", // Keeps the shared row cache out of measurements of the heap.
 	}}
 	cfg, err := config.Load(flags, nil)
 	must(t, err)
