@@ -146,18 +146,27 @@ func (e *eventEncoder) deliver(d delivery) {
 
 // finish adds the current event's deliveries to the metrics.
 func (e *eventEncoder) finish() {
-	if e.current == nil {
-		return
-	}
-	metrics := e.current.hub.metrics
-	if e.frame.Unreadable() {
-		metrics.unreadable.Inc()
-	}
-	if e.current.Seq == 0 {
-		metrics.signals.Add(float64(e.queued))
-	} else {
-		metrics.publications.Add(float64(e.queued))
+	if e.current != nil {
+		e.current.countDeliveries(e.queued, e.frame.Unreadable())
 	}
 	e.current = nil
 	e.queued = 0
+}
+
+// countDeliveries contains its panics, as each delivery does, so that Drain always finishes its batch.
+func (p *publication) countDeliveries(queued int, unreadable bool) {
+	defer func() {
+		if r := recover(); r != nil {
+			p.hub.logPanic(r)
+		}
+	}()
+	metrics := p.hub.metrics
+	if unreadable {
+		metrics.unreadable.Inc()
+	}
+	if p.Seq == 0 {
+		metrics.signals.Add(float64(queued))
+	} else {
+		metrics.publications.Add(float64(queued))
+	}
 }
