@@ -3895,7 +3895,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
 	"ReviewPage\x12\x1c.kith.v1.ReviewPushesRequest\x1a\x1d.kith.v1.ReviewPushesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\tReachable\x12\x1d.kith.v1.PushReachableRequest\x1a\x1e.kith.v1.PushReachableResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12[\n" +
-	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x9f\x01\xaa\xb6\x18\x8a\x01\n" +
+	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\xa3\x01\xa0\xb6\x18\x01\xaa\xb6\x18\x8a\x01\n" +
 	"\fmuted people\x12 muted notifications about people\x1a;отключённые уведомления о людях\"\x1b已关闭的联系人通知Z\x0ekith/actors/pbb\x06proto3"
 
 var (

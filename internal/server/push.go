@@ -2,12 +2,15 @@ package server
 
 import (
 	"context"
+	"os"
+	"runtime"
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
+	"kith/internal/config"
 	"kith/internal/service/mailbox"
 	"kith/internal/service/push"
 )
@@ -18,6 +21,7 @@ func (n *Node) pushService() service {
 			n.push, err = push.New(push.Deps{
 				Registry: n.registry, Secret: n.DB.Secret(), Tenants: n.Tenants, Settings: n.pushSettings,
 				Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics, Sets: n.newPushSets(),
+				Cores: runtime.GOMAXPROCS(0), MemoryBytes: config.MemoryOf(os.DirFS("/")),
 			})
 			return err
 		},

@@ -12,9 +12,12 @@ import (
 // Computing recipients' badges is not charged to the sender's rate limit, so it must be cheap. See
 // BenchmarkPush.
 const (
-	// maxCachedDialogs limits the dialogs in one cache generation. It amounts to 8 MiB, enough for 8,000
-	// users with 50 dialogs each.
-	maxCachedDialogs = 512 << 10
+	// One generation of the cache can grow to 1/generationShare of the memory, and at least to minGenerationBytes.
+	// With 64 GiB, it holds a million users with 50 dialogs each.
+	generationShare    = 64
+	minGenerationBytes = 8 << 20
+	// dialogBytes is the memory of one cached count.
+	dialogBytes = 16
 	// badgeWeight is the fixed memory overhead of a badge, expressed as a number of dialogs.
 	badgeWeight = 10
 	// generationTTL is the interval between cache rotations. A badge is evicted after two rotations
@@ -31,6 +34,11 @@ const (
 	cacheTimePerRow = 500 * time.Microsecond
 )
 
+// maxCachedDialogs returns the limit on the dialogs in one generation of the cache.
+func maxCachedDialogs(memoryBytes int64) int {
+	return int(max(memoryBytes/generationShare, minGenerationBytes) / dialogBytes)
+}
+
 // A badge caches the number of unread messages in a user's unmuted dialogs.
 type badge struct {
 	mu    sync.Mutex // guards the fields below; held while counting, so a user's devices share the work
@@ -40,6 +48,8 @@ type badge struct {
 
 // badgeCache caches the badges of recently notified users, in two generations.
 type badgeCache struct {
+	maxWeight int
+
 	mu            sync.Mutex // guards the fields below
 	recent, older map[entity.Ref]*badge
 	weight        int // size of recent, in dialogs
@@ -95,7 +105,7 @@ func (all *badgeCache) grow(dialogs int) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.weight += dialogs
-	if all.weight > maxCachedDialogs {
+	if all.weight > all.maxWeight {
 		all.older = all.recent
 		all.recent = nil
 		all.weight = 0
@@ -105,6 +115,6 @@ func (all *badgeCache) grow(dialogs int) {
 // ageBadges forces a cache rotation every generationTTL.
 func (w *Worker) ageBadges() {
 	for workgroup.Sleep(w.group.Context(), generationTTL) {
-		w.badges.grow(2 * maxCachedDialogs)
+		w.badges.grow(2 * w.badges.maxWeight)
 	}
 }

@@ -105,20 +105,19 @@ func TestBadge_QueriesOnlyChangedConversations(t *testing.T) {
 	id := fx.direct("bob")
 	fx.badge("bob")
 	fx.say(id, "hello")
-	// Entities share the slots that track their last write, so a collision occasionally causes an extra query.
-	if got, asked := fx.badge("bob"), valueOf(fx.worker.metrics.summaries)-dialogs; got != 1 || asked < 1 || asked > 3 {
+	if got, asked := fx.badge("bob"), valueOf(fx.worker.metrics.summaries)-dialogs; got != 1 || asked != 1 {
 		t.Errorf("the badge is %d after asking %v conversations, want 1 and 1", got, asked)
 	}
 }
 
 func TestBadge_UnusedIsEvicted(t *testing.T) {
 	t.Parallel()
-	var all badgeCache
+	all := badgeCache{maxWeight: 100}
 	ann, bob := entity.User(1, "ann"), entity.User(1, "bob")
 	hers, _ := all.of(ann)
 	his, _ := all.of(bob)
 	for range 2 {
-		all.grow(maxCachedDialogs + 1)
+		all.grow(all.maxWeight + 1)
 		if b, _ := all.of(ann); b != hers {
 			t.Error("a badge that is used was forgotten")
 		}

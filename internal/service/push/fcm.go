@@ -48,6 +48,23 @@ type serviceAccount struct {
 	TokenURL string `json:"token_uri"`
 }
 
+// fcmRequest is the body of projects.messages.send.
+type fcmRequest struct {
+	Message fcmMessage `json:"message"`
+}
+
+type fcmMessage struct {
+	Token string `json:"token"`
+	Data  struct {
+		Kith string `json:"kith"`
+	} `json:"data"`
+	Android struct {
+		Priority    string `json:"priority"`
+		TTL         string `json:"ttl"`
+		CollapseKey string `json:"collapse_key,omitempty"`
+	} `json:"android"`
+}
+
 func newFCM(net *httpClient, c FCM) (*fcm, error) {
 	text, err := readKey(c.Key, c.KeyFile)
 	if err != nil {
@@ -75,16 +92,18 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	if token == nil {
 		return failure
 	}
-	android := map[string]any{"priority": "NORMAL", "ttl": fmt.Sprintf("%ds", p.ttl()/time.Second)}
+	var m fcmMessage
+	m.Token = p.Address.Token
+	m.Data.Kith = string(p.text)
+	m.Android.TTL = fmt.Sprintf("%ds", p.ttl()/time.Second)
+	m.Android.Priority = "NORMAL"
 	if p.shows() { // FCM penalizes apps whose high-priority messages display nothing.
-		android["priority"] = "HIGH"
+		m.Android.Priority = "HIGH"
 	}
 	if p.Tags <= maxCollapseKeys && !p.isCall() { // FCM delays collapsible messages by minutes after a burst.
-		android["collapse_key"] = p.CollapseKey
+		m.Android.CollapseKey = p.CollapseKey
 	}
-	body, err := compact(map[string]any{"message": map[string]any{
-		"token": p.Address.Token, "data": map[string]string{"kith": string(p.text)}, "android": android,
-	}})
+	body, err := compact(fcmRequest{m})
 	if err = errors.Join(err, processors.Push.Admit(p.Notification)); err != nil {
 		return failed(err)
 	}

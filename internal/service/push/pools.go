@@ -16,11 +16,14 @@ import (
 // is "unproven", and shares a few slots with the tenant's other unproven providers. Known providers (see
 // poolKey.isKnown) do not use those shared slots.
 const (
-	// maxInFlight limits concurrent delivery attempts across all tenants.
+	// maxInFlight limits the attempts of all tenants that may need a connection of their own.
 	maxInFlight = 384
 	// maxPerPool limits a tenant's concurrent attempts per provider. At 50 ms per request, it allows 1,280
 	// notifications per second.
 	maxPerPool = 64
+	// streamsPerCore and maxStreams raise that limit for multiplexed providers, to about what the machine can compose.
+	streamsPerCore = 32
+	maxStreams     = 1024
 	// maxToBrowsers limits a tenant's concurrent attempts across all responsive but unknown Web Push
 	// services.
 	maxToBrowsers = 128
@@ -86,6 +89,19 @@ func (k poolKey) isKnown() bool {
 		slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edgeDomain}, k.service)
 }
 
+// isMultiplexed reports whether all tenants' attempts at the provider share a few HTTP/2 connections.
+func (k poolKey) isMultiplexed() bool {
+	return k.provider == pb.PushAddress_FCM || k.provider == pb.PushAddress_APNS
+}
+
+// maxAttempts returns the limit on a pool's concurrent attempts.
+func (w *Worker) maxAttempts(key poolKey) int {
+	if !key.isMultiplexed() {
+		return maxPerPool
+	}
+	return min(max(w.deps.Cores*streamsPerCore, maxPerPool), maxStreams)
+}
+
 // semaphore is a counting semaphore with one element for each acquired slot.
 type semaphore chan struct{}
 
@@ -100,7 +116,7 @@ type recipient struct {
 func (w *Worker) enter(s *sender, key poolKey) bool {
 	pool := w.pools[key]
 	if pool == nil {
-		pool = &providerPool{key: key, slots: make(semaphore, maxPerPool), probes: make(semaphore, maxProbes)}
+		pool = &providerPool{key: key, slots: make(semaphore, w.maxAttempts(key)), probes: make(semaphore, maxProbes)}
 	}
 	unproven := !pool.responsive && !key.isKnown()
 	if pool.senders >= maxWaitingPerPool || unproven && s.tenant.unprovenSenders >= maxUnprovenSenders {
@@ -150,7 +166,7 @@ func (w *Worker) leave(s *sender) {
 //	responsive provider: pool.slots ▶ tenant.browsers ▶ inFlight
 //	unproven provider:   pool.slots ▶ recipient.unproven ▶ pool.probes ▶ tenant.unproven ▶ inFlight
 //
-// Known providers skip the tenant and recipient semaphores.
+// Known providers skip the tenant and recipient semaphores. A responsive multiplexed provider also skips inFlight.
 func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 	ctx, cancel := context.WithTimeout(w.group.Context(), slotTimeout)
 	defer cancel()
@@ -190,6 +206,9 @@ func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 	if !s.pool.key.isKnown() && !take(shared) {
 		release()
 		return nil, false
+	}
+	if s.pool.key.isMultiplexed() && w.isResponsive(s.pool) {
+		return release, true
 	}
 	finish, err := w.inFlight.Acquire(ctx, limiter.Party{Tenant: s.pool.key.tenant})
 	if err != nil {

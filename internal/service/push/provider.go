@@ -96,6 +96,7 @@ func newHTTPClient(deps Deps) *httpClient {
 	// Use HTTP/2 only for operator-configured providers. The transport does not limit idle HTTP/2
 	// connections, and users can register any number of hosts.
 	c.any.ForceAttemptHTTP2 = true
+	c.any.MaxConnsPerHost = maxPerPool // Otherwise, every attempt would dial after a connection is lost.
 	// Pings detect dead connections, on which requests would otherwise hang.
 	c.any.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
 	return c

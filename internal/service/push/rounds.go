@@ -12,9 +12,11 @@ import (
 )
 
 const (
-	// maxRounds is the number of conversations fanned out concurrently. A round spends most of its time
+	// These constants set the number of conversations fanned out concurrently. A round spends most of its time
 	// waiting for a commit.
-	maxRounds = 32
+	roundsPerCore = 4
+	minRounds     = 32
+	maxRounds     = 128
 	// flushThreshold is the number of queued events above which rounds skip the batching delay, so that
 	// the consumer does not fall behind.
 	flushThreshold = entity.MaxConcurrentEvents / 2

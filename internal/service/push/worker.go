@@ -27,7 +27,9 @@ const ConsumerName = "push"
 
 const (
 	// MaxConnections is the maximum number of connections that a Worker holds, both active and idle.
-	MaxConnections = maxInFlight + 2*outbound.MaxIdleConnections
+	MaxConnections = maxInFlight + multiplexedHosts*maxPerPool + 2*outbound.MaxIdleConnections
+	// multiplexedHosts counts FCM, APNs and the APNs sandbox.
+	multiplexedHosts = 3
 
 	// stopGrace is how long in-flight attempts can continue during shutdown. Interrupted attempts are
 	// retried later.
@@ -45,6 +47,9 @@ type Deps struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	Sets     SetRouter // nil if there can be only one replica set
+
+	Cores       int   // the CPU cores that the server may use; scales the concurrency
+	MemoryBytes int64 // the memory that the server may use, or 0 if unknown; scales the badge cache
 }
 
 // A Node executes a Worker's entity calls. host.Host implements it.
@@ -105,6 +110,7 @@ func New(deps Deps) (*Worker, error) {
 		ready:  make(chan *eventQueue, entity.MaxConcurrentEvents),
 		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},
 	}
+	w.badges.maxWeight = maxCachedDialogs(deps.MemoryBytes)
 	w.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
 	w.senderSlots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "push_senders", Capacity: maxSenders})
 	w.tenants = tenancy.NewSlot(w.newTenant)
@@ -154,7 +160,7 @@ func (w *Worker) Serve(node Node) {
 	w.mu.Lock()
 	w.node = node
 	w.mu.Unlock()
-	for range maxRounds {
+	for range min(max(w.deps.Cores*roundsPerCore, minRounds), maxRounds) {
 		w.group.Go(w.runRounds)
 	}
 	w.group.Go(w.ageBadges)

@@ -3,6 +3,7 @@ package push
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -143,6 +144,32 @@ func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 		if !w.isResponsive(s.pool) {
 			t.Errorf("%v is unproven because of requests that were never made", key)
 		}
+	}
+}
+
+func TestPool_LargeMachineMultiplexesBeyondConnectionLimit(t *testing.T) {
+	t.Parallel()
+	const devices = maxInFlight + 20
+	fx, s, _ := newAPNsFixture(t)
+	key := poolKey{tenant: fx.tenant, provider: pb.PushAddress_APNS}
+	fx.worker.mu.Lock()
+	fx.worker.deps.Cores = 16
+	fx.worker.pools[key] = &providerPool{key: key, slots: make(semaphore, fx.worker.maxAttempts(key)), responsive: true}
+	fx.worker.mu.Unlock()
+	var members []string
+	for i := range devices {
+		members = append(members, fmt.Sprint("user", i))
+		fx.register(members[i], &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: fmt.Sprintf("%04x", i)})
+	}
+	for group := range slices.Chunk(members, 100) {
+		fx.say(fx.group(group...), "hello")
+	}
+	connections := map[string]bool{}
+	for range devices { // None of these is answered, so all are in flight at once.
+		connections[s.next().RemoteAddr] = true
+	}
+	if len(connections) > maxPerPool {
+		t.Errorf("the attempts used %d connections, want at most %d", len(connections), maxPerPool)
 	}
 }
 

@@ -382,6 +382,7 @@ func preview(c *pb.Content) (text, phrase string) {
 // message from another user.
 func oneLine(text string, most int) string {
 	var line strings.Builder
+	line.Grow(min(len(text), most))
 	for _, r := range text {
 		most--
 		if most < 0 {
