@@ -1,16 +1,11 @@
 package simclient
 
-import (
-	"bytes"
-
-	"kith/actors/entity"
-	"kith/actors/limiter"
-)
+import "kith/actors/entity"
 
 // dropRejected gives up a call or a message that an overloaded server did not run, and reports whether the
 // test may continue. The oracle reports a violation if such a message is delivered.
-func (u *User) dropRejected(id, code uint32, message []byte) bool {
-	isOverload := code == entity.Overloaded.Wire() || bytes.Contains(message, []byte(limiter.ErrShareExceeded.Msg))
+func (u *User) dropRejected(id, code uint32) bool {
+	isOverload := code == entity.Overloaded.Wire() || code == entity.Exhausted.Wire() // A nearly full pool reports an exceeded share.
 	if !isOverload || u.conversation.config.Rejected == nil {
 		return false
 	}

@@ -355,7 +355,7 @@ func (u *User) Replied(id uint32, data []byte) error {
 
 // Refused implements Handler.
 func (u *User) Refused(id, code uint32, sentence []byte) error {
-	if u.dropRejected(id, code, sentence) {
+	if u.dropRejected(id, code) {
 		return nil
 	}
 	err := refused(id, code, sentence)
