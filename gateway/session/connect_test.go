@@ -213,7 +213,7 @@ func TestConnect_TimeoutStartsAtAccept(t *testing.T) {
 	fc.session = fx.hub.OpenSince(fc, wire.JSON, fx.now.Add(-4*time.Second))
 	fx.now = fx.now.Add(defaultAuthTimeout - 4*time.Second)
 	fc.session.Tick(fx.now)
-	expect(t, fc.got(), "close 3502")
+	expect(t, fc.got(), "close 4013")
 }
 
 func TestConnect_QueuedCommandsAreLimited(t *testing.T) {

@@ -26,7 +26,6 @@ var (
 
 	InvalidToken    = &Disconnect{"invalid_token", 3500, "the token is not valid", true}
 	BadRequest      = &Disconnect{"bad_request", 3501, "the client violated the protocol", true}
-	Stale           = &Disconnect{"stale", 3502, "the connect command did not arrive in time", true}
 	TooManySessions = &Disconnect{"too_many_sessions", 3504, "the user has too many sessions; a newer session replaced this one", true}
 	Unsupported     = &Disconnect{"not_offered", 3508, "this server does not support the send command; use rpc", true}
 	TooManyRequests = &Disconnect{"too_many_requests", 3509, "the client repeatedly exceeded the rate limit", true}
@@ -48,6 +47,9 @@ var (
 	TooManyPings = &Disconnect{"pinging", 4011, "the client sent too many pings", false}
 	// NoLeader means that this cluster node has had no leader for several seconds.
 	NoLeader = &Disconnect{"cut_off", 4012, "this server cannot reach the rest of its cluster; reconnect", false}
+	// Stale means that the client did not connect in time. It replaces Centrifuge's terminal code 3502, because a slow
+	// network or an overloaded machine can be the cause.
+	Stale = &Disconnect{"stale", 4013, "the connect command did not arrive in time; reconnect", false}
 
 	// Unencrypted means that the client would have to send its token over the network in plaintext. It is
 	// terminal, because every reconnect would expose the token again.

@@ -29,7 +29,7 @@ func TestSession_Timeouts(t *testing.T) {
 		fx := newFixture(t)
 		fc := fx.open(wire.JSON)
 		expect(t, after(fx, fc, defaultAuthTimeout-1e6))
-		expect(t, after(fx, fc, 1e6), "close 3502")
+		expect(t, after(fx, fc, 1e6), "close 4013")
 	})
 	t.Run("the time that the server needs does not count", func(t *testing.T) {
 		fx := newFixture(t)
@@ -44,7 +44,7 @@ func TestSession_Timeouts(t *testing.T) {
 		fc := fx.open(wire.JSON)
 		fc.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 ann phone 0"}})
 		fc.got()
-		expect(t, after(fx, fc, defaultAuthTimeout), "close 3502")
+		expect(t, after(fx, fc, defaultAuthTimeout), "close 4013")
 	})
 	t.Run("a ping that is answered is followed by the next", func(t *testing.T) {
 		fx := newFixture(t)

@@ -189,8 +189,8 @@ func TestWebSocket_Timeouts(t *testing.T) {
 	half := fx.dial()
 	half.write([]byte(request))
 	fx.shift.Add(int64(defaultHandshakeTimeout))
-	if code := upgraded.closing(); code != 3502 {
-		t.Errorf("a client that never connected is closed with %d, want 3502", code)
+	if code := upgraded.closing(); code != 4013 {
+		t.Errorf("a client that never connected is closed with %d, want 4013", code)
 	}
 	silent.ends()
 	half.ends()

@@ -287,8 +287,8 @@ func TestStream_Timeouts(t *testing.T) {
 	waitFor(t, "both", func() bool { return fx.server.Connections() == 2 })
 	fx.shift.Add(int64(5 * time.Second))
 	for _, r := range []*rawClient{silent, half} {
-		if code := r.readDisconnect(); code != 3502 {
-			t.Errorf("a client that never connected is closed with %d, want 3502", code)
+		if code := r.readDisconnect(); code != 4013 {
+			t.Errorf("a client that never connected is closed with %d, want 4013", code)
 		}
 	}
 }

@@ -123,8 +123,8 @@ func TestProtocol_ClosesWithoutConnect(t *testing.T) {
 	s := defaultServer.node(t)
 	silent, slow := s.raw(t, speaksJSON), s.raw(t, speaksProto)
 	for _, r := range []rawConn{silent, slow} {
-		if code, _ := r.closes(); code != 3502 {
-			t.Errorf("closed with %d, want 3502", code)
+		if code, _ := r.closes(); code != 4013 {
+			t.Errorf("closed with %d, want 4013", code)
 		}
 	}
 }
