@@ -15,7 +15,7 @@ import (
 // The disconnect codes that need special handling. See docs/requests.md.
 const (
 	closeTokenExpired = 3005
-	closeTooSlow      = 3502 // terminal in the protocol, but a poor network can cause it
+	closeTooSlow      = 3502 // sent by older servers; terminal in the protocol, but a poor network can cause it
 	closeSignedOut    = 4502
 	closeRestricted   = 4503
 )

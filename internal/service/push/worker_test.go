@@ -161,8 +161,12 @@ func TestPool_LargeMachineMultiplexesBeyondConnectionLimit(t *testing.T) {
 		members = append(members, fmt.Sprint("user", i))
 		fx.register(members[i], &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: fmt.Sprintf("%04x", i)})
 	}
-	for group := range slices.Chunk(members, 100) {
-		fx.say(fx.group(group...), "hello")
+	var groups []uint64
+	for invited := range slices.Chunk(members, 100) {
+		groups = append(groups, fx.group(invited...))
+	}
+	for _, id := range groups {
+		fx.say(id, "hello")
 	}
 	connections := map[string]bool{}
 	for range devices { // None of these is answered, so all are in flight at once.
