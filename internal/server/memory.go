@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 	"time"
 
 	"kith/internal/config"
@@ -20,6 +21,9 @@ const (
 	gcInterval      = 3 * time.Second
 	minGarbageBytes = 96 << 20
 )
+
+// memoryBytes returns the memory available to the process, or 0 if unknown.
+var memoryBytes = sync.OnceValue(func() int64 { return config.MemoryOf(os.DirFS("/")) })
 
 // gcPercentFor returns GOGC for a live heap and an allocation rate.
 func gcPercentFor(liveBytes, bytesPerSecond float64) int {

@@ -258,8 +258,8 @@ func (n *Node) openHost(clockRight bool) error {
 		Registry: registry, Listener: eventListener{hub, n}, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
 		Served: n.Tenants, TenantSettings: settings, Consumers: n.consumers(), Index: n.indexStore(),
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed, Mutant: n.Config.Mutant,
-		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
-		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
+		MaxUnreleasedBytes: config.UnreleasedBytes(memoryBytes()),
+		MaxLoadedBytes:     config.LoadedBytes(memoryBytes()), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
 		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.loadStoredTenants, CommitDelay: commitDelay,
 		Headroom: n.headroom,
 	})

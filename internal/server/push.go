@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"os"
 	"runtime"
 
 	"kith/actors/cluster"
@@ -10,7 +9,6 @@ import (
 	"kith/actors/host"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
-	"kith/internal/config"
 	"kith/internal/service/mailbox"
 	"kith/internal/service/push"
 )
@@ -21,7 +19,7 @@ func (n *Node) pushService() service {
 			n.push, err = push.New(push.Deps{
 				Registry: n.registry, Secret: n.DB.Secret(), Tenants: n.Tenants, Settings: n.pushSettings,
 				Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics, Sets: n.newPushSets(),
-				Cores: runtime.GOMAXPROCS(0), MemoryBytes: config.MemoryOf(os.DirFS("/")),
+				Cores: runtime.GOMAXPROCS(0), MemoryBytes: memoryBytes(),
 			})
 			return err
 		},

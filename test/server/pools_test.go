@@ -42,7 +42,8 @@ type poolUse struct {
 
 // poolsTestedElsewhere names the test of each pool that no simple request reaches.
 var poolsTestedElsewhere = map[string]string{
-	"commands": "TestAdmission_FloodLeavesRoomForOthers",
+	"commands":     "TestAdmission_FloodLeavesRoomForOthers",
+	"push_streams": "TestPool_MultiplexedAttemptsAreDividedAmongTenants",
 }
 
 // The test fails for a new pool until it is listed in poolFixture.uses.

@@ -61,7 +61,7 @@ func (a *apns) send(ctx context.Context, p *payload) sendResult {
 	}
 	var response *apns2.Response
 	bearer := a.token.GenerateIfExpired()
-	result := a.net.do(ctx, true, func(c *http.Client) (err error) {
+	result := a.net.do(ctx, a.net.multiplexed, func(c *http.Client) (err error) {
 		client := apns2.Client{Host: a.url, Token: a.token, HTTPClient: c}
 		response, err = client.PushWithContext(ctx, n)
 		return err

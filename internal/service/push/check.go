@@ -32,7 +32,7 @@ func (c Config) Check(ctx context.Context, version string) error {
 		return err
 	}
 	if f, ok := providers[pb.PushAddress_FCM].(*fcm); ok {
-		if token, failure := f.accessToken(ctx); token == nil {
+		if token, failure := f.fetchAccessToken(ctx); token == nil {
 			return fmt.Errorf("no access token for push.fcm.key_file: %s", failure.outcome)
 		}
 	}
@@ -45,7 +45,7 @@ func (c *httpClient) checkReachable(ctx context.Context, urls []string) error {
 	var requests sync.WaitGroup
 	for i, url := range urls {
 		requests.Go(func() {
-			if result := c.post(ctx, true, url, http.Header{}, nil); result.status == 0 {
+			if result := c.post(ctx, c.any, url, http.Header{}, nil); result.status == 0 {
 				errs[i] = fmt.Errorf("%s: %w", strings.TrimPrefix(url, "https://"), result.err)
 			}
 		})

@@ -15,6 +15,8 @@ import (
 	"golang.org/x/oauth2"
 	oauth2jwt "golang.org/x/oauth2/jwt"
 
+	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/internal/legal/processors"
 	"kith/internal/outbound"
 )
@@ -88,7 +90,7 @@ func newFCM(net *httpClient, c FCM) (*fcm, error) {
 }
 
 func (f *fcm) send(ctx context.Context, p *payload) sendResult {
-	token, failure := f.accessToken(ctx)
+	token, failure := f.accessToken(ctx, p.target.tenant)
 	if token == nil {
 		return failure
 	}
@@ -107,7 +109,7 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	if err = errors.Join(err, processors.Push.Admit(p.Notification)); err != nil {
 		return failed(err)
 	}
-	a := f.net.post(ctx, true, f.url+"/v1/projects/"+url.PathEscape(f.account.Project)+"/messages:send",
+	a := f.net.post(ctx, f.net.multiplexed, f.url+"/v1/projects/"+url.PathEscape(f.account.Project)+"/messages:send",
 		http.Header{"Authorization": {"Bearer " + token.AccessToken}, "Content-Type": {"application/json"}}, body)
 	if a.outcome == accepted {
 		return a
@@ -125,9 +127,9 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	return a
 }
 
-// accessToken returns the cached access token or fetches a new one (RFC 7523). If that fails, it
-// returns nil and the result of the request.
-func (f *fcm) accessToken(ctx context.Context) (token *oauth2.Token, failure sendResult) {
+// accessToken returns the cached access token or fetches a new one. If that fails, it returns nil and the
+// result of the request.
+func (f *fcm) accessToken(ctx context.Context, tenant entity.Tenant) (token *oauth2.Token, failure sendResult) {
 	select {
 	case f.refreshing <- struct{}{}:
 		defer func() { <-f.refreshing }()
@@ -138,9 +140,19 @@ func (f *fcm) accessToken(ctx context.Context) (token *oauth2.Token, failure sen
 	if token != nil && time.Until(token.Expiry) > accessTokenMargin {
 		return token, sendResult{}
 	}
+	finish, err := f.net.inFlight.Acquire(ctx, limiter.Party{Tenant: tenant}) // Each tenant can name its own token_uri.
+	if err != nil {
+		return nil, sendResult{outcome: overloaded, retry: true}
+	}
+	defer finish()
+	return f.fetchAccessToken(ctx)
+}
+
+// fetchAccessToken requests an access token (RFC 7523), and caches it.
+func (f *fcm) fetchAccessToken(ctx context.Context) (token *oauth2.Token, failure sendResult) {
 	a := f.account
 	config := oauth2jwt.Config{Email: a.Email, PrivateKey: []byte(a.Key), PrivateKeyID: a.KeyID, TokenURL: a.TokenURL, Scopes: []string{fcmScope}}
-	result := f.net.do(ctx, f.private, func(c *http.Client) (err error) {
+	result := f.net.do(ctx, f.net.transport(f.private), func(c *http.Client) (err error) {
 		token, err = config.TokenSource(context.WithValue(ctx, oauth2.HTTPClient, c)).Token()
 		return err
 	})

@@ -110,8 +110,10 @@ func (fx *fixture) start() {
 	})
 	must(fx.t, err)
 	fx.worker.attemptTimeout = testTimeout // Avoid timeouts on a slow machine.
-	fx.worker.net.any.ResponseHeaderTimeout = 0
-	fx.worker.net.any.TLSHandshakeTimeout = 0
+	for _, transport := range []*http.Transport{fx.worker.net.any, fx.worker.net.multiplexed} {
+		transport.ResponseHeaderTimeout = 0
+		transport.TLSHandshakeTimeout = 0
+	}
 	if fx.prepare != nil {
 		fx.prepare(fx.worker)
 	}
@@ -218,6 +220,16 @@ func valueOf(m prometheus.Metric) float64 {
 	return d.GetCounter().GetValue() + d.GetGauge().GetValue()
 }
 
+// poolUse returns the units in use of a limiter pool.
+func (fx *fixture) poolUse(name string) int64 {
+	for _, pool := range fx.worker.deps.Tenants.Limiter().Pools() {
+		if stats := pool.Stats(); stats.Name == name {
+			return stats.Used
+		}
+	}
+	return 0
+}
+
 // queue returns the displayed and pending notifications of a user's phone.
 func (fx *fixture) queue(user string) (q *pb.PushQueue) {
 	fx.t.Helper()
@@ -267,6 +279,7 @@ func newFakeProvider(t testing.TB, secure bool) *fakeProvider {
 // trusted makes a Worker trust the fake provider's certificate.
 func (s *fakeProvider) trusted(w *Worker) {
 	w.net.any.TLSClientConfig.RootCAs = s.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	w.net.multiplexed.TLSClientConfig.RootCAs = w.net.any.TLSClientConfig.RootCAs
 }
 
 func (s *fakeProvider) next() *request {

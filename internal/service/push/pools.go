@@ -21,9 +21,11 @@ const (
 	// maxPerPool limits a tenant's concurrent attempts per provider. At 50 ms per request, it allows 1,280
 	// notifications per second.
 	maxPerPool = 64
-	// streamsPerCore and maxStreams raise that limit for multiplexed providers, to about what the machine can compose.
-	streamsPerCore = 32
-	maxStreams     = 1024
+	// streamsPerCore and maxStreamsPerPool raise that limit for multiplexed providers, to about what the machine can compose.
+	streamsPerCore    = 32
+	maxStreamsPerPool = 1024
+	// maxStreams limits the attempts of all tenants at multiplexed providers.
+	maxStreams = 4 * maxStreamsPerPool
 	// maxToBrowsers limits a tenant's concurrent attempts across all responsive but unknown Web Push
 	// services.
 	maxToBrowsers = 128
@@ -94,12 +96,12 @@ func (k poolKey) isMultiplexed() bool {
 	return k.provider == pb.PushAddress_FCM || k.provider == pb.PushAddress_APNS
 }
 
-// maxAttempts returns the limit on a pool's concurrent attempts.
-func (w *Worker) maxAttempts(key poolKey) int {
+// maxConcurrency returns the limit on a pool's concurrent attempts.
+func (w *Worker) maxConcurrency(key poolKey) int {
 	if !key.isMultiplexed() {
 		return maxPerPool
 	}
-	return min(max(w.deps.Cores*streamsPerCore, maxPerPool), maxStreams)
+	return min(max(w.deps.Cores*streamsPerCore, maxPerPool), maxStreamsPerPool)
 }
 
 // semaphore is a counting semaphore with one element for each acquired slot.
@@ -116,7 +118,7 @@ type recipient struct {
 func (w *Worker) enter(s *sender, key poolKey) bool {
 	pool := w.pools[key]
 	if pool == nil {
-		pool = &providerPool{key: key, slots: make(semaphore, w.maxAttempts(key)), probes: make(semaphore, maxProbes)}
+		pool = &providerPool{key: key, slots: make(semaphore, w.maxConcurrency(key)), probes: make(semaphore, maxProbes)}
 	}
 	unproven := !pool.responsive && !key.isKnown()
 	if pool.senders >= maxWaitingPerPool || unproven && s.tenant.unprovenSenders >= maxUnprovenSenders {
@@ -166,7 +168,7 @@ func (w *Worker) leave(s *sender) {
 //	responsive provider: pool.slots ▶ tenant.browsers ▶ inFlight
 //	unproven provider:   pool.slots ▶ recipient.unproven ▶ pool.probes ▶ tenant.unproven ▶ inFlight
 //
-// Known providers skip the tenant and recipient semaphores. A responsive multiplexed provider also skips inFlight.
+// Known providers skip the tenant and recipient semaphores. Multiplexed providers use streams instead of inFlight.
 func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 	ctx, cancel := context.WithTimeout(w.group.Context(), slotTimeout)
 	defer cancel()
@@ -207,10 +209,11 @@ func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 		release()
 		return nil, false
 	}
-	if s.pool.key.isMultiplexed() && w.isResponsive(s.pool) {
-		return release, true
+	queue := w.net.inFlight
+	if s.pool.key.isMultiplexed() {
+		queue = w.streams
 	}
-	finish, err := w.inFlight.Acquire(ctx, limiter.Party{Tenant: s.pool.key.tenant})
+	finish, err := queue.Acquire(ctx, limiter.Party{Tenant: s.pool.key.tenant})
 	if err != nil {
 		release()
 		return nil, false

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"time"
 
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/outbound"
 )
@@ -84,44 +85,65 @@ func (c Config) providers(net *httpClient) (map[pb.PushAddress_Provider]provider
 
 // httpClient makes the HTTP requests of all providers.
 type httpClient struct {
-	public, any *http.Transport
+	public      *http.Transport // for URLs that must have a public address
+	any         *http.Transport // for URLs that the operator has configured
+	multiplexed *http.Transport // for FCM and APNs, whose HTTP/2 connections all tenants share
+	inFlight    *limiter.Queue  // limits requests on the first two transports; nil in Config.Check
 	agent       string
 	now         func() time.Time
 }
 
 func newHTTPClient(deps Deps) *httpClient {
-	c := &httpClient{outbound.NewTransport(false), outbound.NewTransport(true), "kith/" + deps.Version, deps.Now}
-	c.public.MaxIdleConnsPerHost, c.any.MaxIdleConnsPerHost = maxPerPool, maxPerPool
+	c := &httpClient{
+		public: outbound.NewTransport(false), any: newTrustedTransport(), multiplexed: newTrustedTransport(),
+		agent: "kith/" + deps.Version, now: deps.Now,
+	}
+	c.public.MaxIdleConnsPerHost = maxPerPool
 	c.public.DialContext = dialer(c.public.DialContext).rateLimited(time.Now)
-	// Use HTTP/2 only for operator-configured providers. The transport does not limit idle HTTP/2
-	// connections, and users can register any number of hosts.
-	c.any.ForceAttemptHTTP2 = true
-	c.any.MaxConnsPerHost = maxPerPool // Otherwise, every attempt would dial after a connection is lost.
-	// Pings detect dead connections, on which requests would otherwise hang.
-	c.any.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
+	c.multiplexed.MaxConnsPerHost = maxPerPool // Otherwise, every attempt would dial after a connection is lost.
 	return c
+}
+
+// newTrustedTransport returns a transport that allows private addresses and HTTP/2. It does not limit idle HTTP/2
+// connections, so it must not be used for hosts that users can register.
+func newTrustedTransport() *http.Transport {
+	t := outbound.NewTransport(true)
+	t.MaxIdleConnsPerHost = maxPerPool
+	t.ForceAttemptHTTP2 = true
+	// Pings detect dead connections, on which requests would otherwise hang.
+	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
+	return t
 }
 
 func (c *httpClient) close() {
 	c.public.CloseIdleConnections()
 	c.any.CloseIdleConnections()
+	c.multiplexed.CloseIdleConnections()
 }
 
-// post sends one POST request. If private is true, url may have a non-public address.
-func (c *httpClient) post(ctx context.Context, private bool, url string, header http.Header, body []byte) sendResult {
+// transport returns the transport for a tenant's or a user's URL. If private is true, it allows non-public addresses.
+func (c *httpClient) transport(private bool) *http.Transport {
+	if private {
+		return c.any
+	}
+	return c.public
+}
+
+// post sends one POST request.
+func (c *httpClient) post(ctx context.Context, transport *http.Transport, url string, header http.Header, body []byte) sendResult {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return failed(err)
 	}
 	req.Header = header
-	return c.roundTrip(req, private)
+	return c.roundTrip(req, transport)
 }
 
-// do lets a library send one request through the guarded transports, and returns its result.
+// do lets a library send one request through a transport, and returns its result.
 // The library gets a buffered response without headers, so it follows no redirect.
-func (c *httpClient) do(ctx context.Context, private bool, request func(*http.Client) error) (result sendResult) {
+func (c *httpClient) do(ctx context.Context, transport *http.Transport, request func(*http.Client) error) (result sendResult) {
 	err := request(&http.Client{Transport: roundTripFunc(func(req *http.Request) (*http.Response, error) {
-		result = c.roundTrip(req.Clone(ctx), private)
+		result = c.roundTrip(req.Clone(ctx), transport)
 		if result.status == 0 {
 			return nil, errors.New(result.outcome)
 		}
@@ -138,12 +160,8 @@ type roundTripFunc func(*http.Request) (*http.Response, error)
 func (f roundTripFunc) RoundTrip(req *http.Request) (*http.Response, error) { return f(req) }
 
 // roundTrip sends a request, and classifies the response by its status.
-func (c *httpClient) roundTrip(req *http.Request, private bool) sendResult {
+func (c *httpClient) roundTrip(req *http.Request, transport *http.Transport) sendResult {
 	req.Header.Set("User-Agent", c.agent)
-	transport := c.public
-	if private {
-		transport = c.any
-	}
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		a := sendResult{retry: true}

@@ -60,7 +60,11 @@ func TestFCM_RequestFormat(t *testing.T) {
 	id := fx.direct("bob")
 	seq := fx.say(id, "Lunch?")
 
-	form, err := url.ParseQuery(string(s.next().reply(http.StatusOK, `{"access_token":"ya29.x","expires_in":3599,"token_type":"Bearer"}`).body))
+	tokenRequest := s.next()
+	if got := fx.poolUse("push_attempts"); got != 1 {
+		t.Errorf("the request for a token holds %d connections, want 1", got)
+	}
+	form, err := url.ParseQuery(string(tokenRequest.reply(http.StatusOK, `{"access_token":"ya29.x","expires_in":3599,"token_type":"Bearer"}`).body))
 	must(t, err)
 	assertion, err := jwt.Parse(form.Get("assertion"), func(*jwt.Token) (any, error) { return &key.PublicKey, nil },
 		jwt.WithValidMethods([]string{"RS256"}), jwt.WithIssuer("push@acme-1.example"), jwt.WithAudience(s.URL+"/token"), jwt.WithExpirationRequired())

@@ -33,7 +33,7 @@ func (w *webhook) send(ctx context.Context, p *payload) sendResult {
 	if err := w.hook.Sign(header, deliveryID(p), now, body); err != nil {
 		return failed(err)
 	}
-	switch a := w.net.post(ctx, w.hook.InsecurePrivateAddresses, w.hook.URL, header, body); {
+	switch a := w.net.post(ctx, w.net.transport(w.hook.InsecurePrivateAddresses), w.hook.URL, header, body); {
 	case a.status == http.StatusGone:
 		return a.asGone()
 	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden, a.status == http.StatusNotFound:

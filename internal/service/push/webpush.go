@@ -70,7 +70,7 @@ func (w *webPush) send(ctx context.Context, p *payload) sendResult {
 	if err != nil {
 		return failed(err)
 	}
-	result := w.net.post(ctx, w.private, endpoint.String(), header, body)
+	result := w.net.post(ctx, w.net.transport(w.private), endpoint.String(), header, body)
 	switch {
 	case result.status == http.StatusNotFound, result.status == http.StatusGone:
 		return result.asGone()

@@ -71,7 +71,7 @@ type Worker struct {
 	givenUpType    uint32                         // event type of PushGivenUp
 	badges         badgeCache
 	node           Node // set by Serve
-	inFlight       *limiter.Queue
+	streams        *limiter.Queue // limits attempts at multiplexed providers
 	senderSlots    *limiter.Pool
 	ready          chan *eventQueue // queues due for a round; sized so that sends never block
 	attemptTimeout time.Duration
@@ -111,7 +111,8 @@ func New(deps Deps) (*Worker, error) {
 		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},
 	}
 	w.badges.maxWeight = maxCachedDialogs(deps.MemoryBytes)
-	w.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
+	w.net.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
+	w.streams = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_streams", Capacity: maxSenders}, maxStreams)
 	w.senderSlots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "push_senders", Capacity: maxSenders})
 	w.tenants = tenancy.NewSlot(w.newTenant)
 	w.group = workgroup.New(deps.Log)

@@ -151,11 +151,12 @@ func TestPool_LargeMachineMultiplexesBeyondConnectionLimit(t *testing.T) {
 	t.Parallel()
 	const devices = maxInFlight + 20
 	fx, s, _ := newAPNsFixture(t)
-	key := poolKey{tenant: fx.tenant, provider: pb.PushAddress_APNS}
 	fx.worker.mu.Lock()
 	fx.worker.deps.Cores = 16
-	fx.worker.pools[key] = &providerPool{key: key, slots: make(semaphore, fx.worker.maxAttempts(key)), responsive: true}
 	fx.worker.mu.Unlock()
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "0B"})
+	fx.say(fx.direct("bob"), "hello")
+	s.next().reply(http.StatusOK, "") // The provider is now responsive.
 	var members []string
 	for i := range devices {
 		members = append(members, fmt.Sprint("user", i))
@@ -175,6 +176,18 @@ func TestPool_LargeMachineMultiplexesBeyondConnectionLimit(t *testing.T) {
 	if len(connections) > maxPerPool {
 		t.Errorf("the attempts used %d connections, want at most %d", len(connections), maxPerPool)
 	}
+}
+
+func TestPool_MultiplexedAttemptsAreDividedAmongTenants(t *testing.T) {
+	t.Parallel()
+	fx, s, _ := newAPNsFixture(t)
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "0B"})
+	fx.say(fx.direct("bob"), "hello")
+	r := s.next()
+	if streams, connections := fx.poolUse("push_streams"), fx.poolUse("push_attempts"); streams != 1 || connections != 0 {
+		t.Errorf("the attempt holds %d streams and %d connections, want 1 and 0", streams, connections)
+	}
+	r.reply(http.StatusOK, "")
 }
 
 func TestPool_EdgeHostsShareOne(t *testing.T) {
