@@ -16,7 +16,7 @@ type LoadPushCmd struct {
 	Rate    int           `default:"200" help:"Recipients per second."`
 	Warmup  time.Duration `default:"12s" help:"Pause after users disconnect. If it is too short, the result includes the cost of marking them offline."`
 	Dir     string        `placeholder:"DIR" help:"Directory for the server's store, on the disk you want to measure. Default: the system temporary directory."`
-	Profile string        `placeholder:"FILE" help:"Save a CPU profile of the server, excluding each user's first notification."`
+	Profile string        `placeholder:"FILE" help:"Save a CPU profile of the server. The profile of each user's first notification is saved as FILE.first."`
 	nodeFlags
 	reportFlags
 }

@@ -201,10 +201,14 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	}
 	users := l.plan.Users
 	each := l.perMessage()
-	if rounds > 1 && l.plan.Profile != "" {
+	if first == 0 && l.plan.Profile != "" {
+		file := l.plan.Profile
+		if rounds == 1 {
+			file += ".first"
+		}
 		profiled := make(chan error, 1)
 		go func() {
-			profiled <- l.server.Profile(ctx, l.plan.Profile, time.Duration(rounds*(users/l.plan.Rate+1))*time.Second)
+			profiled <- l.server.Profile(ctx, file, time.Duration(rounds*(users/l.plan.Rate+1))*time.Second)
 		}()
 		defer func() { err = errors.Join(err, <-profiled) }()
 	}
