@@ -57,7 +57,7 @@ func (d *DB) BuildCheckpoint(
 		err = commit()
 	}
 	if err == nil {
-		err = built.flushed(ctx) // SSTables are compressed, unlike the WAL.
+		err = built.Flush(ctx) // SSTables are compressed, unlike the WAL.
 	}
 	if err != nil {
 		return err

@@ -99,9 +99,12 @@ func receiveIdentity(from io.Reader, to Location, incarnation uint64) error {
 
 // Reincarnate gives the store a new incarnation, as a restore would. It must not run concurrently with any
 // other use of the store.
-func (d *DB) Reincarnate() error {
+func (d *DB) Reincarnate() error { return d.SetIncarnation(0) }
+
+// SetIncarnation is like Reincarnate, but uses the given incarnation unless it is zero.
+func (d *DB) SetIncarnation(incarnation uint64) error {
 	d.files.mu.Lock()
-	d.files.id.incarnation = 0
+	d.files.id.incarnation = incarnation
 	d.files.mu.Unlock()
 	return d.finishIdentity()
 }

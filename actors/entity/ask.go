@@ -14,7 +14,7 @@ import (
 // including nested asks. Do not call Ask in a loop: use AskAll or Each.
 //
 // The error is the other entity's rejection. If its store is unreachable, Ask does not return, and the
-// whole call fails as Overloaded.
+// whole call fails as Overloaded; see IfAvailable.
 //
 // When a command or hook calls Ask, the kernel aborts the command, runs the query, and restarts the
 // command with the answer. The entity handles other calls in the meantime. An answer can be a few
@@ -108,12 +108,13 @@ type PendingAsk struct {
 
 	Reservation *Call // the command to run instead of a query; see Tx.Reserve
 
-	key       string // equal for identical asks; in a query, the encoded Call
-	since     uint64 // see ChangeQuery.Since
-	unlimited bool   // made inside View.Unlimited
-	answered  bool
-	reply     proto.Message
-	err       *Error
+	key         string // equal for identical asks; in a query, the encoded Call
+	since       uint64 // see ChangeQuery.Since
+	unlimited   bool   // made inside View.Unlimited
+	answered    bool
+	unavailable bool // see requireAvailable
+	reply       proto.Message
+	err         *Error
 }
 
 // Answer records the query's reply or error.
@@ -152,7 +153,7 @@ func (v *View) askAndWait(req Message) *PendingAsk {
 	default:
 		v.await()
 	}
-	return q
+	return q.requireAvailable()
 }
 
 // ask creates a PendingAsk for req. A query answers it immediately, or queues it for another store. In a
@@ -166,7 +167,8 @@ func (v *View) ask(req Message) *PendingAsk {
 	to, refusal := m.target(&Call{Method: m, Caller: v.caller, Req: req}, v.reg.secret)
 	q := &PendingAsk{Method: m, To: to, Caller: v.caller, Req: req, unlimited: state.branch.unlimited != nil}
 	if v.reg.stores != nil && v.tx == nil && refusal == nil && to != v.ref {
-		return state.enqueueOnce(q)
+		q.unavailable = !v.reg.stores.Available(to.Shard())
+		return state.enqueueOnce(q.requireAvailable())
 	}
 	state.chargeAsk()
 	switch {

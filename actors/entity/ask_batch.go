@@ -12,6 +12,9 @@ type Stores interface {
 	// StoreOf returns the number of the store that owns a shard.
 	StoreOf(shard uint16) int
 
+	// Available reports whether the store that owns a shard is believed to be running and reachable.
+	Available(shard uint16) bool
+
 	// Exchange makes one round trip. It passes each batch's Request to Registry.AnswerBatch on the batch's
 	// store, which may be the caller's own, and sets its Reply. It returns an error if any store does not
 	// answer in time. A store must keep answering batches while its own queries wait in Exchange.
@@ -59,6 +62,9 @@ func (r *Registry) answerBatch(rows Reader, request []byte, env Env) (answers *p
 	v.query.Env = env
 	v.query.asks = int(batch.Budget)
 	answers = &pb.PeerAnswers{Answers: Each(v, batch.Asks, v.answerPeer)}
+	if slices.ContainsFunc(answers.Answers, isUnavailable) { // An older sender would take that answer for a rejection.
+		answers.Failure = ErrClusterUnreachable.Proto()
+	}
 	answers.Spent = batch.Budget - uint32(v.query.asks)
 	if batch.WantsRevision {
 		answers.Revision = v.revision()
@@ -79,15 +85,48 @@ func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
 		return &pb.PeerAnswer{NilReply: true}
 	}
 	q := &PendingAsk{Method: c.Method, To: c.To, Caller: c.Caller, Req: c.Req.(Message)}
-	if ask.Unlimited {
-		v.Unlimited(func() { v.answerLocally(q) })
-	} else {
-		v.answerLocally(q)
+	available := IfAvailable(v, func() {
+		if ask.Unlimited {
+			v.Unlimited(func() { v.answerLocally(q) })
+		} else {
+			v.answerLocally(q)
+		}
+	})
+	if !available {
+		q.Answer(nil, ErrClusterUnreachable)
 	}
 	if q.err != nil {
 		return &pb.PeerAnswer{Error: q.err.Proto()}
 	}
 	return &pb.PeerAnswer{Reply: mustMarshal(q.reply.(Message)), NilReply: !q.reply.ProtoReflect().IsValid()}
+}
+
+func isUnavailable(a *pb.PeerAnswer) bool { return a.Error.GetReason() == ErrClusterUnreachable.Reason }
+
+// IfAvailable calls read, which must belong to a query, and reports whether it finished. If read needs an entity
+// of an unavailable store, even through a nested ask, only read is aborted instead of the whole query. Use it
+// for the items of a response that can be marked as partial.
+func IfAvailable(v *View, read func()) (finished bool) {
+	if v.reg.stores == nil {
+		read()
+		return true
+	}
+	defer func() {
+		if p := recover(); p != nil && p != any(queryAbort{ErrClusterUnreachable}) {
+			panic(p)
+		}
+	}()
+	read()
+	return true
+}
+
+// requireAvailable aborts the current branch if q or a nested ask needed an unavailable store. A handler would
+// mistake the error for a hidden or missing item.
+func (q *PendingAsk) requireAvailable() *PendingAsk {
+	if q.unavailable {
+		panic(queryAbort{ErrClusterUnreachable})
+	}
+	return q
 }
 
 // askQueue holds the asks of a query's next round trip.
@@ -174,6 +213,7 @@ func (b *Batch) decode() (spent int) {
 	switch {
 	case reply.ExceededLimit != "":
 		panic(limitExceeded{reply.ExceededLimit})
+	case len(reply.Answers) == len(b.asks) && slices.ContainsFunc(reply.Answers, isUnavailable):
 	case reply.Failure.GetCode() == Overloaded.String():
 		panic(queryAbort{ErrorFromProto(reply.Failure)})
 	case reply.Failure != nil: // A fault makes the host retry a tell, while a plain error would drop it.
@@ -191,6 +231,7 @@ func (b *Batch) decode() (spent int) {
 }
 
 func (q *PendingAsk) decodeAnswer(a *pb.PeerAnswer) {
+	q.unavailable = isUnavailable(a)
 	if a.Error != nil || a.NilReply {
 		q.Answer(q.Method.reply.Zero().Interface(), ErrorFromProto(a.Error))
 		return

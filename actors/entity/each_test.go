@@ -19,6 +19,8 @@ type loopback struct {
 
 func (l *loopback) StoreOf(uint16) int { return 0 }
 
+func (*loopback) Available(uint16) bool { return true }
+
 func (l *loopback) Exchange(batches []*entity.Batch) error {
 	l.trips++
 	if l.trips == l.failAt {

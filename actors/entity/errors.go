@@ -11,6 +11,8 @@ var (
 		"this data is corrupted on the server's disk; contact the operator")
 	ErrServerStopping = DefineError(Overloaded, "server_stopping",
 		"the server is shutting down; try again in a moment")
+	ErrClusterUnreachable = DefineError(Overloaded, "cluster_unreachable",
+		"this server cannot reach the rest of its cluster; retry with the same request_id")
 	ErrRateLimited = DefineError(Exhausted, "rate_limited",
 		"too many requests; try again in a few seconds")
 	ErrFieldRequired = DefineError(Invalid, "field_required",

@@ -48,14 +48,54 @@ func (r Revisions) IsZero() bool {
 	return true
 }
 
-// Covers reports whether r is at least as new as other in every shard. Their ranges may differ.
-func (r Revisions) Covers(other Revisions) bool {
+// Continues reports whether r is a later point in the same history as earlier, in every shard for which both
+// have a revision. Their ranges may differ.
+func (r Revisions) Continues(earlier Revisions) bool {
 	for shard := range uint16(Shards) {
-		if r.ofShard(shard) < other.ofShard(shard) {
+		now := r.ofShard(shard)
+		then := earlier.ofShard(shard)
+		if now != 0 && then != 0 && (now < then || Generation(now) != Generation(then)) {
 			return false
 		}
 	}
 	return true
+}
+
+// SameRevision returns the Revisions that has one revision for all shards.
+func SameRevision(revision uint64) Revisions { return Revisions{[]shardRange{{0, revision}}} }
+
+// WithShardsOf returns r, but with the revisions of other in some shards. Bit i of shards selects shard i.
+func (r Revisions) WithShardsOf(other Revisions, shards uint64) (mixed Revisions) {
+	if shards == 0 {
+		return r
+	}
+	for shard := range uint16(Shards) {
+		revision := r.ofShard(shard)
+		if shards&(1<<shard) != 0 {
+			revision = other.ofShard(shard)
+		}
+		if shard == 0 || revision != mixed.ranges[len(mixed.ranges)-1].revision {
+			mixed.ranges = append(mixed.ranges, shardRange{shard, revision})
+		}
+	}
+	return mixed
+}
+
+// When a replica set is recovered from one node, other sets and clients may remember counter values that the
+// node never stored. Those counters therefore skip to the next generation, which is stored in their top bits.
+// The other bits last for 800 years at 10,000 increments per second.
+const generationShift = 48
+
+// Generation returns the number of recoveries before a counter, such as a revision, had the given value.
+func Generation(counter uint64) uint64 { return counter >> generationShift }
+
+// GenerationStart returns the value of a counter at the start of a generation.
+func GenerationStart(generation uint64) uint64 { return generation << generationShift }
+
+// Increment returns the next value of a counter that other replica sets remember. Unlike counter+1, it is never
+// a value that was lost in a recovery.
+func (tx *Tx) Increment(counter uint64) uint64 {
+	return max(counter, GenerationStart(tx.generation)) + 1
 }
 
 // AppendTo appends the number of ranges (1 byte) to b, followed by each range's first shard (1 byte) and
@@ -86,23 +126,28 @@ func CutRevisions(b []byte) (r Revisions, rest []byte, ok bool) {
 type ChangeQuery struct {
 	Refs    iter.Seq[Ref]     // a limited number of entities; a single store does not iterate over them
 	Since   func(Ref) uint64  // the revision that the caller already knows, or 0 to always ask
-	Request func(Ref) Message // the query for an entity
+	Request func(Ref) Message // the query for an entity, or nil if only the revision of its store is needed
+
+	// AllStores, if set, is called after Refs, and reports whether the revisions of the other stores are needed too.
+	AllStores func() bool
 }
 
-// AskChanged returns the current revisions of all stores, and a function that returns the answer of an
-// entity in c.Refs. The answer is zero if the entity is known to be unwritten since c.Since. Every answer,
-// and every later ask, includes all commits up to now. So do v's own rows, which include no later commit.
+// AskChanged returns the current revisions of v's store and of the stores of c.Refs, and a function that returns
+// the answer of an entity in c.Refs. The answer is zero if the entity is known to be unwritten since c.Since. Every
+// answer, and every later ask, includes all commits up to now. So do v's own rows, which include no later commit.
 //
-// It sends each store exactly one batch. On a single store, it runs each query only when answer is called.
+// The revision of an unavailable store is 0, and answer aborts like Ask for its entities; see IfAvailable.
+//
+// It sends each store at most one batch. On a single store, it runs each query only when answer is called.
 // Only queries may call it, and not inside Each.
 //
 // Do not let clients observe whether an answer is zero, because the write may be hidden from them.
 func AskChanged[Resp Message](v *View, c ChangeQuery) (now Revisions, answer func(Ref) Answer[Resp]) {
 	if v.reg.stores != nil {
 		now, asks := v.exchangeChanges(c)
-		return now, func(ref Ref) Answer[Resp] { return answerOf[Resp](asks[ref]) }
+		return now, func(ref Ref) Answer[Resp] { return answerOf[Resp](asks[ref].requireAvailable()) }
 	}
-	return Revisions{[]shardRange{{0, v.revision()}}}, func(ref Ref) Answer[Resp] {
+	return SameRevision(v.revision()), func(ref Ref) Answer[Resp] {
 		if v.unchangedSince(ref, c.Since(ref)) {
 			return Answer[Resp]{}
 		}
@@ -112,26 +157,37 @@ func AskChanged[Resp Message](v *View, c ChangeQuery) (now Revisions, answer fun
 
 // exchangeChanges implements AskChanged for several stores.
 func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*PendingAsk) {
-	var batches []*Batch
 	var batchOf [Shards]*Batch
 	for shard := range uint16(Shards) {
 		if store := v.reg.stores.StoreOf(shard); shard == 0 || store != batchOf[shard-1].Store {
-			batches = append(batches, &Batch{Store: store, Tenant: v.ref.Tenant, wantsRevision: true})
+			batchOf[shard] = &Batch{Store: store, Tenant: v.ref.Tenant}
 			now.ranges = append(now.ranges, shardRange{first: shard})
+		} else {
+			batchOf[shard] = batchOf[shard-1]
 		}
-		batchOf[shard] = batches[len(batches)-1]
 	}
 	asks = map[Ref]*PendingAsk{}
 	v.Unlimited(func() { // The caller's loop reads the same rows again, and is charged for them.
 		for ref := range c.Refs {
-			req := c.Request(ref)
 			b := batchOf[ref.Shard()]
-			q := &PendingAsk{Method: v.reg.byReq[req.ProtoReflect().Descriptor().FullName()], To: ref, Caller: v.caller, Req: req, since: c.Since(ref)}
-			q.key = q.encodeCall()
-			asks[ref] = q
-			b.asks = append(b.asks, []*PendingAsk{q})
+			b.wantsRevision = true
+			if req := c.Request(ref); req != nil {
+				q := &PendingAsk{Method: v.reg.byReq[req.ProtoReflect().Descriptor().FullName()], To: ref, Caller: v.caller, Req: req, since: c.Since(ref)}
+				q.key = q.encodeCall()
+				q.unavailable = true // Until its answer arrives.
+				asks[ref] = q
+				b.asks = append(b.asks, []*PendingAsk{q})
+			}
 		}
 	})
+	var batches []*Batch
+	for _, r := range now.ranges {
+		b := batchOf[r.first]
+		b.wantsRevision = b.wantsRevision || c.AllStores != nil && c.AllStores()
+		if b.wantsRevision && v.reg.stores.Available(r.first) {
+			batches = append(batches, b)
+		}
+	}
 	v.query.spendAsks(len(asks))
 	v.query.branch.asked = true
 	v.checkLoop()
@@ -139,8 +195,8 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 	// The own store answered from a newer snapshot than v's. With that revision, the caller would skip the
 	// changes to its own rows between the two snapshots.
 	batchOf[v.ref.Shard()].revision = v.revision()
-	for i, b := range batches {
-		now.ranges[i].revision = b.revision
+	for i, r := range now.ranges {
+		now.ranges[i].revision = batchOf[r.first].revision
 	}
 	return now, asks
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestRevisions_CoversComparesEachShard(t *testing.T) {
+func TestRevisions_ContinuesComparesEachShard(t *testing.T) {
 	before := Revisions{[]shardRange{{0, 10}, {32, 9000}}}
 	for _, c := range []struct {
 		name string
@@ -17,10 +17,11 @@ func TestRevisions_CoversComparesEachShard(t *testing.T) {
 		{"split", []shardRange{{0, 10}, {16, 70}, {32, 9000}, {63, 9001}}, true},
 		{"first store behind", []shardRange{{0, 9}, {32, 99000}}, false},
 		{"last shard behind", []shardRange{{0, 9000}, {63, 8999}}, false},
-		{"zero", nil, false},
+		{"last store unknown", []shardRange{{0, 10}, {32, 0}}, true},
+		{"last store recovered", []shardRange{{0, 10}, {32, GenerationStart(1)}}, false},
 	} {
-		if got := (Revisions{c.now}).Covers(before); got != c.want {
-			t.Errorf("%s: Covers = %v, want %v", c.name, got, c.want)
+		if got := (Revisions{c.now}).Continues(before); got != c.want {
+			t.Errorf("%s: Continues = %v, want %v", c.name, got, c.want)
 		}
 	}
 }

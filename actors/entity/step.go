@@ -25,8 +25,11 @@ type Env struct {
 	// Lags lists the periods when the server's clock was behind, oldest first. Only Steps use it.
 	Lags []*ClockLag
 
-	// Incarnation is the store's random id, which changes on restore.
+	// Incarnation is the store's random id, which changes on restore and on recovery.
 	Incarnation uint64
+
+	// Generation is the Generation of the store's revision. Only Steps use it.
+	Generation uint64
 
 	// Online reports whether a user is connected. Only queries use it, because a Step must be a function
 	// of its rows. If nil, all users are offline.

@@ -16,16 +16,17 @@ import (
 // A Tx is an atomic transaction on one entity. Do not retain it or its View after the Step.
 type Tx struct {
 	View
-	memory   *Memory
-	head     Head
-	ahead    time.Duration    // how far Env.SystemTime is after now
-	restored int64            // Env.RestoredAt
-	storeID  uint64           // Env.Incarnation
-	lags     []*ClockLag      // Env.Lags
-	local    map[string]*slot // rows that this Step wrote
-	order    []string         // keys of local, in order of first write
-	touched  []uint32         // tables that this Step wrote
-	derived  []any            // the Derived values that this Step has been charged for
+	memory     *Memory
+	head       Head
+	ahead      time.Duration    // how far Env.SystemTime is after now
+	restored   int64            // Env.RestoredAt
+	storeID    uint64           // Env.Incarnation
+	generation uint64           // Env.Generation
+	lags       []*ClockLag      // Env.Lags
+	local      map[string]*slot // rows that this Step wrote
+	order      []string         // keys of local, in order of first write
+	touched    []uint32         // tables that this Step wrote
+	derived    []any            // the Derived values that this Step has been charged for
 
 	rangeDeletes []rangeDelete // ranges that this Step deletes; they are written first
 
@@ -102,6 +103,7 @@ func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
 	tx.restored = env.RestoredAt
 	tx.lags = env.Lags
 	tx.storeID = env.Incarnation
+	tx.generation = env.Generation
 	return tx
 }
 

@@ -37,6 +37,9 @@ func (l *Loopback) Query(t testing.TB, reg *entity.Registry, own entity.Reader, 
 // StoreOf implements entity.Stores.
 func (l *Loopback) StoreOf(shard uint16) int { return int(shard) * l.Stores / entity.Shards }
 
+// Available implements entity.Stores.
+func (*Loopback) Available(uint16) bool { return true }
+
 // Exchange implements entity.Stores.
 func (l *Loopback) Exchange(batches []*entity.Batch) error {
 	start := l.RoundTrips + 1

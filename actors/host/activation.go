@@ -141,7 +141,8 @@ func (a *Activation) run(j *Job) bool {
 	a.loadPolicy()
 	began := c.Clock.Elapsed()
 	env := entity.Env{Now: c.Now(), SystemTime: c.Clock.Now(), RestoredAt: c.RestoredAt, Lags: c.time.anchor.Load().lags, Policy: a.policy}
-	env.Incarnation = c.Storage.Incarnation()
+	env.Incarnation = c.incarnation()
+	env.Generation = c.generation
 	if j.asks != nil {
 		env.Answers = j.asks.answers
 	}

@@ -62,7 +62,7 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 		read := r.beginRead(r.clusterView())
 		defer read.end()
 		out := read.registry.WithView(read.view, who, entity.Env{
-			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(),
+			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.lastWrites.last, Incarnation: r.incarnation(),
 		}, look)
 		r.recordFaults("user view", &out)
 		done <- out.Err

@@ -175,7 +175,7 @@ func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uin
 	if len(unknown) > 0 {
 		view := r.Storage.Snapshot() // Open after get, so that put can merge any later events.
 		for n, i := range unknown {
-			read, fault := r.Registry.LogState(view, found[i].Ref, pol, r.Storage.Incarnation())
+			read, fault := r.Registry.LogState(view, found[i].Ref, pol, r.incarnation())
 			r.recordReadFault(found[i].Ref, fault)
 			if fault == nil {
 				found[i].LogState = r.heads.put(found[i].Ref, rooms[n], read)

@@ -43,7 +43,7 @@ func (v *readContext) env(pol *policy.Policy) entity.Env {
 	r := v.replica
 	env := entity.Env{
 		Now: r.Now(), SystemTime: r.Clock.Now(), Policy: pol, Online: r.Online, Rooms: r.Rooms,
-		LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(), Watchdog: &v.watchdog, Coroutines: r.coroutines,
+		LastWrite: r.lastWrites.last, Incarnation: r.incarnation(), Watchdog: &v.watchdog, Coroutines: r.coroutines,
 	}
 	if r.indexer != nil {
 		env.Index = &v.index
@@ -61,7 +61,7 @@ func (v *readContext) position(ref entity.Ref, viewer entity.Caller, pol *policy
 	if !v.Owns(ref) {
 		return entity.Position{Ref: ref, Err: ErrShardMoved}
 	}
-	p := v.registry.Position(v.view, ref, viewer, pol, v.replica.Storage.Incarnation())
+	p := v.registry.Position(v.view, ref, viewer, pol, v.replica.incarnation())
 	v.replica.recordReadFault(ref, p.Fault)
 	return p
 }
@@ -102,6 +102,11 @@ func (r *Replica) answerBatch(b AskBatch) ([]byte, entity.Result) {
 
 // StoreOf implements entity.Stores.
 func (v *readContext) StoreOf(shard uint16) int { return int(v.Map.RangeOf(shard).First) }
+
+// Available implements entity.Stores.
+func (v *readContext) Available(shard uint16) bool {
+	return v.Owned().Has(shard) || v.replica.OtherSets.Available(shard)
+}
 
 type batchAnswer struct {
 	entity.Result

@@ -27,6 +27,7 @@ type Replica struct {
 	replaceWorker func() (resume func())
 	coroutines    entity.CoroutinePool // set at startup
 
+	generation      uint64 // entity.Generation of the revision, which changes only while the node is stopped
 	deletions       atomic.Pointer[Deletions]
 	registryVersion atomic.Uint64 // the last version of entity.TenantRegistry that readDeletions has read
 
@@ -74,6 +75,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	}
 	r.lastWrites.init(revision, cfg.MaxLoadedBytes/lastWriteShare)
 	r.published.Store(revision)
+	r.generation = entity.Generation(revision)
 	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "synchronized with time servers")
 	if err = r.numberTenants(view, revision); err == nil && r.LoadStoredTenants != nil {
 		err = r.LoadStoredTenants(true)
@@ -96,6 +98,10 @@ type nopListener struct{}
 
 func (nopListener) Published(*entity.Event) {}
 func (nopListener) Released()               {}
+
+// incarnation identifies the history of the replica set's rows. The nodes of all sets share the store's
+// incarnation, which the recovery of one set does not change.
+func (r *Replica) incarnation() uint64 { return r.Storage.Incarnation() + r.generation }
 
 // numberTenants gives each configured tenant a number, which never changes, and starts serving it.
 func (r *Replica) numberTenants(view entity.Reader, revision uint64) error {

@@ -14,6 +14,8 @@ type OtherSets interface {
 	Submit(call *entity.Call, done func(entity.Result))
 	// Ask passes a batch to Replica.AnswerBatch on a node that has all of its set's acknowledged writes.
 	Ask(b AskBatch, done func(reply []byte, r entity.Result))
+	// Available reports whether the set that owns a shard is believed to be running and reachable.
+	Available(shard uint16) bool
 	// ClusterView returns a view of the rows of all sets.
 	ClusterView() entity.Snapshot
 }

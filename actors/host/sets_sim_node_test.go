@@ -104,6 +104,8 @@ func (l simLog) SendTell(op TellOp, t *entity.Tell, done func(TellResult)) {
 
 type simOthers struct{ n *simSet }
 
+func (simOthers) Available(uint16) bool { return true }
+
 func (o simOthers) ClusterView() entity.Snapshot { return o.n.store.Snapshot() }
 
 func (o simOthers) Submit(call *entity.Call, done func(entity.Result)) {

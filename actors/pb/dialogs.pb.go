@@ -137,7 +137,10 @@ type ListDialogsResponse struct {
 	Totals  *UnreadTotals          `protobuf:"bytes,3,opt,name=totals,proto3" json:"totals,omitempty"` // Set if `totals` was requested.
 	// If `people` was requested, the deduplicated cards of the caller, the peers of direct conversations and
 	// the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
-	People        []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
+	People []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
+	// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
+	// Keep the chats that you already have, and try again later.
+	Partial       bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -198,6 +201,13 @@ func (x *ListDialogsResponse) GetPeople() []*PersonItem {
 		return x.People
 	}
 	return nil
+}
+
+func (x *ListDialogsResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 type DialogItem struct {
@@ -626,9 +636,12 @@ type SyncResponse struct {
 	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"` // The token for the next page or, if `more` is false, for the next sync.
 	More  bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// Whether the token was not recognized. If so, discard all local data; this response starts a full sync.
-	Reset_        bool            `protobuf:"varint,3,opt,name=reset,proto3" json:"reset,omitempty"`
-	Dialogs       []*SyncedDialog `protobuf:"bytes,4,rep,name=dialogs,proto3" json:"dialogs,omitempty"`
-	People        []*PersonItem   `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"` // As in ListDialogsResponse.
+	Reset_  bool            `protobuf:"varint,3,opt,name=reset,proto3" json:"reset,omitempty"`
+	Dialogs []*SyncedDialog `protobuf:"bytes,4,rep,name=dialogs,proto3" json:"dialogs,omitempty"`
+	People  []*PersonItem   `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"` // As in ListDialogsResponse.
+	// Some chats could not be read, because a part of the server's cluster is unavailable. Store the token as
+	// usual, and sync again later to get their changes. That sync can repeat changes from this one.
+	Partial       bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -696,6 +709,13 @@ func (x *SyncResponse) GetPeople() []*PersonItem {
 		return x.People
 	}
 	return nil
+}
+
+func (x *SyncResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
@@ -2534,12 +2554,13 @@ const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"\x06totals\x18\x05 \x01(\bR\x06totals\x12\x16\n" +
 	"\x06people\x18\x06 \x01(\bR\x06people\x12\x1a\n" +
 	"\brequests\x18\a \x01(\bR\brequests\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xb8\x01\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xd2\x01\n" +
 	"\x13ListDialogsResponse\x12-\n" +
 	"\adialogs\x18\x01 \x03(\v2\x13.kith.v1.DialogItemR\adialogs\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12-\n" +
 	"\x06totals\x18\x03 \x01(\v2\x15.kith.v1.UnreadTotalsR\x06totals\x12+\n" +
-	"\x06people\x18\x04 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xa3\x02\n" +
+	"\x06people\x18\x04 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12\x18\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\"\xa3\x02\n" +
 	"\n" +
 	"DialogItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -2575,13 +2596,14 @@ const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06events\x18\x03 \x01(\rR\x06events\x12\x16\n" +
-	"\x06people\x18\x04 \x01(\bR\x06people\"\xac\x01\n" +
+	"\x06people\x18\x04 \x01(\bR\x06people\"\xc6\x01\n" +
 	"\fSyncResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x14\n" +
 	"\x05reset\x18\x03 \x01(\bR\x05reset\x12/\n" +
 	"\adialogs\x18\x04 \x03(\v2\x15.kith.v1.SyncedDialogR\adialogs\x12+\n" +
-	"\x06people\x18\x05 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xd3\x01\n" +
+	"\x06people\x18\x05 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\"\xd3\x01\n" +
 	"\fSyncedDialog\x12+\n" +
 	"\x06dialog\x18\x01 \x01(\v2\x13.kith.v1.DialogItemR\x06dialog\x12\x12\n" +
 	"\x04left\x18\x02 \x01(\bR\x04left\x12\x14\n" +

@@ -151,6 +151,8 @@ type Server struct {
 	// Unreachable, if set, selects the stores of a sharded Server that do not answer asks. Tells are then
 	// retried as for QueryRows.
 	Unreachable func(store int) bool
+	// Down is like Unreachable, but queries know of the failure before they ask.
+	Down func(store int) bool
 }
 
 // scriptEpoch is the start time of every script. Times in the output are relative to it.

@@ -174,6 +174,11 @@ type network struct {
 // StoreOf implements entity.Stores.
 func (n *network) StoreOf(shard uint16) int { return StoreOf(shard) }
 
+// Available implements entity.Stores.
+func (n *network) Available(shard uint16) bool {
+	return n.server.Down == nil || !n.server.Down(StoreOf(shard))
+}
+
 // Exchange implements entity.Stores. Real stores would work in parallel, so only the batch with the most
 // nested round trips adds to the path.
 func (n *network) Exchange(batches []*entity.Batch) error {
@@ -181,7 +186,7 @@ func (n *network) Exchange(batches []*entity.Batch) error {
 	before := n.path
 	var methods, slowest []string
 	for _, b := range batches {
-		if s.Unreachable != nil && s.Unreachable(b.Store) {
+		if s.Unreachable != nil && s.Unreachable(b.Store) || s.Down != nil && s.Down(b.Store) {
 			return errors.New("the store is unreachable")
 		}
 		n.path = nil

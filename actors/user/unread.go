@@ -50,7 +50,12 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 	now.revisions = revisions
 	for i := range now.dialogs {
 		d := &now.dialogs[i]
-		if summary := summaries(entity.Conversation(v.Self().Tenant, d.conversation)); summary.Reply == nil && summary.Err == nil {
+		var summary entity.Answer[*pb.DialogSummaryResponse]
+		ref := entity.Conversation(v.Self().Tenant, d.conversation)
+		if !entity.IfAvailable(v, func() { summary = summaries(ref) }) {
+			now.revisions = now.revisions.WithShardsOf(entity.Revisions{}, 1<<ref.Shard())
+		}
+		if summary.Reply == nil && summary.Err == nil { // The chat is unchanged or unavailable.
 			d.unread, _ = t.find(d.conversation)
 		} else {
 			d.unread = summary.Reply.GetUnread() // Non-members get a count of 0.

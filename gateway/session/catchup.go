@@ -38,7 +38,7 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 		switch c := &s.channels[i]; {
 		case c.needsPosition():
 			unconfirmed++
-		case !c.ending || c.stage != stageKnown || c.lags():
+		case c.suspended || !c.ending || c.stage != stageKnown || c.lags():
 		case c.ended > s.deliveredRevision(c.id.of(s.caller.Tenant)):
 			ending = true // Keep the channel until its final event is published, or that event would re-add it.
 		default:
@@ -83,7 +83,7 @@ func (s *Session) nextLagging() *channel {
 		from++
 	}
 	for i := from; i < len(s.channels); i++ {
-		if s.channels[i].lags() {
+		if s.channels[i].needsReplay() {
 			return &s.channels[i]
 		}
 	}
@@ -91,7 +91,7 @@ func (s *Session) nextLagging() *channel {
 		return &s.own
 	}
 	for i := range min(from, len(s.channels)) {
-		if s.channels[i].lags() {
+		if s.channels[i].needsReplay() {
 			return &s.channels[i]
 		}
 	}
@@ -125,13 +125,17 @@ func (s *Session) onPositions(all []entity.Position) {
 	for _, p := range all {
 		c := s.find(p.Ref)
 		switch {
+		case isUnavailable(p.Err) && c != nil:
+			s.suspend(c)
 		case p.Err != nil && p.Err.Code.Temporary():
 			s.pause(retryAfter)
 		case c == nil || !c.needsPosition(): // The channel was removed during the read.
-		case p.Err == nil:
+		case p.Err != nil:
+			s.remove(c, unsubscribeCode(p))
+		case s.checkAssumedPosition(c, p):
 			s.applyPosition(c, p)
 		default:
-			s.remove(c, unsubscribeCode(p))
+			s.remove(c, unsubscribedExpired)
 		}
 	}
 }
@@ -279,6 +283,8 @@ func (s *Session) onReadError(r logRead, err *entity.Error) {
 	case c == nil:
 	case c.id == 0 && err.Code == entity.Expired:
 		s.end(ServerError, "missed events have expired; reconnect") // The new session starts at the head.
+	case isUnavailable(err) && c.id != 0:
+		s.suspend(c)
 	case err.Code == entity.Overloaded, err.Code == entity.Exhausted, c.id == 0:
 		// Always retry the user's own log, which a session cannot do without.
 		s.pause(retryAfter)

@@ -29,6 +29,8 @@ type channel struct {
 	// needsRecheck is true if the user may have lost access. Rereading the position decides whether the
 	// channel stays.
 	needsRecheck bool
+	// suspended is true if the last read found the log's replica set unavailable.
+	suspended bool
 }
 
 // A stage is a channel's subscription state. Events are sent only in stageKnown. In other stages they just
@@ -49,8 +51,11 @@ func (c *channel) lags() bool { return c.stage != stageRequested && c.pos < c.he
 
 // needsPosition reports whether the position of the channel has to be read.
 func (c *channel) needsPosition() bool {
-	return c.stage == stageUnannounced || c.stage == stageKnown && c.needsRecheck
+	return !c.suspended && (c.stage == stageUnannounced || c.stage == stageKnown && c.needsRecheck)
 }
+
+// needsReplay reports whether the channel's missed events have to be read.
+func (c *channel) needsReplay() bool { return !c.suspended && c.lags() }
 
 // find returns the channel of a log, or nil. The caller holds mu.
 func (s *Session) find(ref entity.Ref) *channel {
@@ -177,6 +182,9 @@ func (s *Session) forgetAll() {
 
 // release removes the session from the hub's subscriber and room indexes for c. The caller holds mu.
 func (s *Session) release(c *channel) {
+	if s.suspensions != nil {
+		delete(s.suspensions.epochs, s.ref(c))
+	}
 	s.hub.subscribers.remove(s.ref(c), s)
 	if c.watched {
 		s.hub.rooms.leave(s.ref(c), s)

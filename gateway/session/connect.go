@@ -350,6 +350,12 @@ func (a *connectAttempt) answerConnect(w entity.InitialPositions, now time.Time)
 		Ping: uint32((PingEvery.Of(a.policy) + time.Second - 1) / time.Second), Pong: true,
 	}
 	ended := a.positionAll(w.Positions, result.Subs)
+	for _, ref := range w.Unavailable[:min(len(w.Unavailable), entity.MaxChannels.Of(a.policy))] {
+		name := a.hub.Registry.Channel(ref, a.caller.User)
+		if request := a.sent[name]; request.GetRecover() && request.Offset < noPosition&^positionMask {
+			result.Subs[name] = a.assumePosition(ref, request)
+		}
+	}
 	if w.More || a.missed {
 		result.Data = moreConversations
 	}
@@ -454,8 +460,7 @@ func (a *connectAttempt) positionOne(p entity.Position, request *protocol.Subscr
 func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
 	c := s.find(p.Ref)
 	head, ended := c.visibleHead(p)
-	recovered := request.GetRecover() && request.GetEpoch() == p.Epoch &&
-		request.GetOffset() <= p.Head && p.Head-request.GetOffset() <= s.hub.MaxRecover && request.GetOffset()+1 >= p.Floor
+	recovered := request.GetRecover() && s.canRecover(p, request.GetEpoch(), request.GetOffset())
 	pos := min(p.Head, head)
 	if recovered {
 		pos = request.GetOffset()
@@ -482,6 +487,11 @@ func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequ
 		Recoverable: true, Positioned: true, Epoch: p.Epoch, Offset: pos,
 		Recovered: recovered, WasRecovering: request.GetRecover(),
 	}
+}
+
+// canRecover reports whether the events after a client's position can be replayed.
+func (s *Session) canRecover(p entity.Position, epoch string, offset uint64) bool {
+	return epoch == p.Epoch && offset <= p.Head && p.Head-offset <= s.hub.MaxRecover && offset+1 >= p.Floor
 }
 
 // unsubscribeCode returns the unsubscribe code for a channel that p shows to be ended or unreadable.

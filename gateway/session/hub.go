@@ -299,7 +299,7 @@ func (h *Hub) unregister(s *Session) {
 	}
 }
 
-// epochCache caches log epochs, which never change while the server runs. Without it, a conversation's
+// epochCache caches log epochs, which change only when a replica set is recovered. Without it, a conversation's
 // first message would cost one read per connected member.
 type epochCache struct {
 	mu    sync.RWMutex // guards the fields below
@@ -314,6 +314,12 @@ func (e *epochCache) get(ref entity.Ref) (string, bool) {
 	defer e.mu.RUnlock()
 	epoch, ok := e.known[ref]
 	return epoch, ok
+}
+
+func (e *epochCache) clear() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.known = nil
 }
 
 func (e *epochCache) put(ref entity.Ref, epoch string) {

@@ -145,6 +145,7 @@ func (h *Hub) DisconnectUsers(shards entity.ShardRange) {
 	for i := range h.signOuts {
 		h.signOuts[i].Add(1)
 	}
+	h.epochs.clear()
 	h.drainInboxes() // Commands that were committed still get their replies.
 	h.each(func(s *Session) {
 		if shards.Has(s.caller.Ref().Shard()) {

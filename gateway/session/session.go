@@ -64,6 +64,8 @@ type Session struct {
 	last     logID            // the log that was read last
 	clock    uint32           // logical clock for LRU channel eviction
 
+	suspensions *suspensions // nil until a channel is suspended
+
 	waiting      []*protocol.Command // commands that arrived while connecting
 	waitingBytes int                 // total size of waiting
 	refusals     int32               // rate-limited requests minus allowed requests, never negative
@@ -271,6 +273,9 @@ func (s *Session) Tick(now time.Time) {
 	if passed(s.retryAt) {
 		s.retryAt = 0
 	}
+	if passed(s.retrySuspendedAt()) {
+		s.retrySuspended()
+	}
 	s.schedule()
 }
 
@@ -289,7 +294,7 @@ func (s *Session) schedule() {
 		return
 	}
 	due := int64(math.MaxInt64)
-	for _, at := range [...]int64{s.authBy, s.expiresAt, s.pingAt, s.pongBy, s.retryAt, s.out.flushBy} {
+	for _, at := range [...]int64{s.authBy, s.expiresAt, s.pingAt, s.pongBy, s.retryAt, s.retrySuspendedAt(), s.out.flushBy} {
 		if at != 0 {
 			due = min(due, at)
 		}

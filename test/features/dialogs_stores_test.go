@@ -233,7 +233,7 @@ func TestDialogs_SyncResetsForeignTokens(t *testing.T) {
 			}
 		}
 	}
-	for _, token := range []string{"AAAA", strings.Repeat("A", 2000)} {
+	for _, token := range []string{"AAAA", strings.Repeat("A", 3000)} {
 		if _, err := s.Try(alice, "Dialogs.Sync", &pb.SyncRequest{Token: token}); err == nil || err.Code != entity.Invalid {
 			t.Errorf("a token of %d characters: error = %v, want invalid", len(token), err)
 		}

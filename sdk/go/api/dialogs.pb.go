@@ -146,7 +146,10 @@ type ListDialogsResponse struct {
 	Totals *UnreadTotals `protobuf:"bytes,3,opt,name=totals,proto3" json:"totals,omitempty"`
 	// If `people` was requested, the deduplicated cards of the caller, the peers of direct conversations and
 	// the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
-	People        []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
+	People []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
+	// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
+	// Keep the chats that you already have, and try again later.
+	Partial       bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -207,6 +210,13 @@ func (x *ListDialogsResponse) GetPeople() []*PersonItem {
 		return x.People
 	}
 	return nil
+}
+
+func (x *ListDialogsResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 type DialogItem struct {
@@ -655,7 +665,10 @@ type SyncResponse struct {
 	Reset_  bool            `protobuf:"varint,3,opt,name=reset,proto3" json:"reset,omitempty"`
 	Dialogs []*SyncedDialog `protobuf:"bytes,4,rep,name=dialogs,proto3" json:"dialogs,omitempty"`
 	// As in ListDialogsResponse.
-	People        []*PersonItem `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"`
+	People []*PersonItem `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"`
+	// Some chats could not be read, because a part of the server's cluster is unavailable. Store the token as
+	// usual, and sync again later to get their changes. That sync can repeat changes from this one.
+	Partial       bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -723,6 +736,13 @@ func (x *SyncResponse) GetPeople() []*PersonItem {
 		return x.People
 	}
 	return nil
+}
+
+func (x *SyncResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
@@ -1716,12 +1736,13 @@ const file_kith_api_v1_dialogs_proto_rawDesc = "" +
 	"\x06totals\x18\x05 \x01(\bR\x06totals\x12\x16\n" +
 	"\x06people\x18\x06 \x01(\bR\x06people\x12\x1a\n" +
 	"\brequests\x18\a \x01(\bR\brequests\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xc4\x01\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xde\x01\n" +
 	"\x13ListDialogsResponse\x121\n" +
 	"\adialogs\x18\x01 \x03(\v2\x17.kith.api.v1.DialogItemR\adialogs\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x121\n" +
 	"\x06totals\x18\x03 \x01(\v2\x19.kith.api.v1.UnreadTotalsR\x06totals\x12/\n" +
-	"\x06people\x18\x04 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\"\xb3\x02\n" +
+	"\x06people\x18\x04 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\x12\x18\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\"\xb3\x02\n" +
 	"\n" +
 	"DialogItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -1757,13 +1778,14 @@ const file_kith_api_v1_dialogs_proto_rawDesc = "" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06events\x18\x03 \x01(\rR\x06events\x12\x16\n" +
-	"\x06people\x18\x04 \x01(\bR\x06people\"\xb4\x01\n" +
+	"\x06people\x18\x04 \x01(\bR\x06people\"\xce\x01\n" +
 	"\fSyncResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x14\n" +
 	"\x05reset\x18\x03 \x01(\bR\x05reset\x123\n" +
 	"\adialogs\x18\x04 \x03(\v2\x19.kith.api.v1.SyncedDialogR\adialogs\x12/\n" +
-	"\x06people\x18\x05 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\"\xdb\x01\n" +
+	"\x06people\x18\x05 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\"\xdb\x01\n" +
 	"\fSyncedDialog\x12/\n" +
 	"\x06dialog\x18\x01 \x01(\v2\x17.kith.api.v1.DialogItemR\x06dialog\x12\x12\n" +
 	"\x04left\x18\x02 \x01(\bR\x04left\x12\x14\n" +

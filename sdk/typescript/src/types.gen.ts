@@ -5529,6 +5529,11 @@ export interface ListDialogsResponse {
    * the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
    */
   people?: PersonItem[];
+  /**
+   * Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
+   * Keep the chats that you already have, and try again later.
+   */
+  partial?: boolean;
 }
 
 export interface DialogItem {
@@ -5624,6 +5629,11 @@ export interface SyncResponse {
   dialogs?: SyncedDialog[];
   /** As in ListDialogsResponse. */
   people?: PersonItem[];
+  /**
+   * Some chats could not be read, because a part of the server's cluster is unavailable. Store the token as
+   * usual, and sync again later to get their changes. That sync can repeat changes from this one.
+   */
+  partial?: boolean;
 }
 
 /**

@@ -40,7 +40,7 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 	if req.Totals {
 		resp.Totals = &pb.UnreadTotals{}
 	}
-	all, end := loadPartition(v, req, from.part, (limit+1)*room.asks, resp.Totals)
+	all, end := loadPartition(v, req, from.part, (limit+1)*room.asks, resp)
 	if end != 0 {
 		resp.Cursor = cursor{part: end}.String()
 	}
@@ -48,9 +48,8 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 		all = all[1:]
 	}
 	states := prefetchStates(v, stateRequests(all), limit, req.People)
-	resp.Dialogs = fill(v, all[:min(len(all), limit)], states, room.bytes)
-	if len(resp.Dialogs) < len(all) {
-		last := all[len(resp.Dialogs)-1]
+	if n := fill(v, resp, all[:min(len(all), limit)], states, room.bytes); n < len(all) {
+		last := all[n-1]
 		resp.Cursor = cursor{from.part, last.rank, last.item.At, last.item.ConversationId}.String()
 	}
 	if req.People {
@@ -69,25 +68,31 @@ func stateRequests(all []listEntry) iter.Seq[*pb.StateRequest] {
 	}
 }
 
-// fill returns as many dialogs with their state as fit in bytes, but at least one.
-func fill(v *entity.View, all []listEntry, states pageStates, bytes int) (page []*pb.DialogItem) {
-	for _, l := range all {
+// fill adds as many dialogs with their state to resp as fit in bytes, but at least one. It returns the number of
+// dialogs that it added or skipped as unavailable.
+func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listEntry, states pageStates, bytes int) int {
+	for i, l := range all {
 		now := states.get(v, &pb.StateRequest{ConversationId: l.item.ConversationId})
+		if now == nil {
+			resp.Partial = true
+			continue
+		}
 		l.item.State = now.State
 		l.item.Info = now.Info
 		bytes -= entity.EncodedSize(l.item)
-		if bytes < 0 && len(page) > 0 {
-			break
+		if bytes < 0 && len(resp.Dialogs) > 0 {
+			return i
 		}
-		page = append(page, l.item)
+		resp.Dialogs = append(resp.Dialogs, l.item)
 	}
-	return page
+	return len(all)
 }
 
 // loadPartition returns the dialogs with a conversation ID greater than after, in list order. It loads as
 // many as the query budget allows, which is almost always all of them. If more remain, end is the last
-// conversation ID read; otherwise it is 0.
-func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, totals *pb.UnreadTotals) (all []listEntry, end uint64) {
+// conversation ID read; otherwise it is 0. It updates resp.Totals and resp.Partial.
+func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, resp *pb.ListDialogsResponse) (all []listEntry, end uint64) {
+	totals := resp.Totals
 	left := min(entity.QueryAsks.Of(v)-page, entity.StepReads.Of(v)-spareReads)
 	last := after
 	var rows []*pb.Dialog
@@ -105,11 +110,15 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 		}
 	}
 	all = make([]listEntry, 0, len(rows))
-	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
+	for i, summary := range availableSummaries(v, reqs) {
 		d := rows[i]
 		seen := summary.Reply
-		if summary.Err != nil { // The user is not a member, and the dialog has not been updated yet.
+		switch {
+		case summary.Err != nil: // The user is not a member, and the dialog has not been updated yet.
 			seen = &pb.DialogSummaryResponse{}
+		case seen == nil:
+			resp.Partial = true
+			continue
 		}
 		if isRequest(d) && seen.At == 0 && !isCorruption(summary.Err) { // Hide a request until it contains a message.
 			continue
@@ -132,6 +141,18 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 	}
 	slices.SortFunc(all, order)
 	return all, end
+}
+
+// availableSummaries is like entity.AskAll, but the answer is zero for a conversation that is unavailable.
+func availableSummaries(v *entity.View, reqs []*pb.DialogSummaryRequest) []entity.Answer[*pb.DialogSummaryResponse] {
+	return entity.Each(v, reqs, func(req *pb.DialogSummaryRequest) (summary entity.Answer[*pb.DialogSummaryResponse]) {
+		entity.IfAvailable(v, func() {
+			reply, err := entity.Ask[*pb.DialogSummaryResponse](v, req)
+			summary.Reply = reply
+			summary.Err = entity.Public(err)
+		})
+		return summary
+	})
 }
 
 func isRequest(d *pb.Dialog) bool { return !d.Left && d.Side == pb.Side_ASKED }

@@ -7,8 +7,8 @@ import (
 	"kith/actors/pb"
 )
 
-// pageStates holds the prefetched states of a page's conversations, by ID. It is empty on a single store,
-// which reads each state only while the page has room.
+// pageStates holds the prefetched states of a page's conversations, by ID, and nil for an unavailable one. It is
+// empty on a single store, which reads each state only while the page has room.
 type pageStates map[uint64]*pb.StateResponse
 
 // prefetchStates runs the first limit requests in one batch. If people is set, it also finds out which
@@ -22,12 +22,15 @@ func prefetchStates(v *entity.View, reqs iter.Seq[*pb.StateRequest], limit int, 
 	return states
 }
 
-// get returns the state of a conversation for the caller. The state is empty if the caller is not a member.
+// get returns the state of a conversation for the caller, or nil if it is unavailable. The state is empty if the
+// caller is not a member.
 func (s pageStates) get(v *entity.View, req *pb.StateRequest) *pb.StateResponse {
-	if state, ok := s[req.ConversationId]; ok {
+	state, ok := s[req.ConversationId]
+	if ok {
 		return state
 	}
-	state, err := entity.Ask[*pb.StateResponse](v, req)
+	var err error
+	entity.IfAvailable(v, func() { state, err = entity.Ask[*pb.StateResponse](v, req) })
 	if err != nil {
 		return &pb.StateResponse{Reset_: req.Since != 0 && isCorruption(entity.Public(err))} // Force a reload, since the device may have missed changes.
 	}

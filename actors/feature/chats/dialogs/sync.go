@@ -21,6 +21,9 @@ const (
 // sync returns each change exactly once. The first page records each store's revision in the token, every
 // page returns changes only up to those revisions, and the next sync resumes after them.
 //
+// If a dialog is unavailable, the next sync starts at the old revisions of its shard. It then repeats the changes of
+// any other dialogs in that shard.
+//
 // It takes at most four round trips: changes, states, the states' tribes, and cards.
 func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
@@ -39,8 +42,11 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		events = min(defaultEvents, conversation.HistoryPage.Of(v))
 	}
 	s := syncPage{View: v, syncToken: t, events: uint32(events), pageBudget: budgetFor(req.People)}
-	now, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{Refs: s.known, Since: t.since.Of, Request: s.summaryRequest})
-	if !now.Covers(t.since) || !now.Covers(t.until) { // A store was replaced with an older copy.
+	now, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{
+		Refs: s.conversations, Since: t.since.Of, Request: s.summaryRequest,
+		AllStores: func() bool { return s.truncated && t.until.IsZero() }, // Later pages can have dialogs in any store.
+	})
+	if !now.Continues(t.since) || !now.Continues(t.until) { // A store was recovered, or replaced with an older copy.
 		s.syncToken = syncToken{}
 	}
 	resp := &pb.SyncResponse{Reset_: req.Token != "" && s.since.IsZero() && s.until.IsZero()}
@@ -48,12 +54,13 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		s.until = now
 	}
 	s.summaries = summaries
-	s.ownSince = s.since.Of(v.Self())
+	s.ownRowsSince = s.sinceOfOwnRows(v.Self())
 	s.ownUntil = s.until.Of(v.Self())
 	s.states = prefetchStates(v, s.stateRequests, limit, req.People)
 	s.page(resp, limit)
+	resp.Partial = s.skipped != 0
 	if !resp.More {
-		s.syncToken = syncToken{since: s.until}
+		s.syncToken = s.next(v.Self())
 	}
 	resp.Token = s.seal(v)
 	if req.People {
@@ -73,10 +80,12 @@ type syncPage struct {
 	pageBudget
 	events uint32
 
-	ownSince, ownUntil uint64 // the token's revisions for the user's own rows
-	summaries          func(entity.Ref) entity.Answer[*pb.DialogSummaryResponse]
-	states             pageStates
-	truncated          bool // dialogs stopped at its limit
+	ownRowsSince      entity.Revisions // see syncToken.sinceOfOwnRows
+	ownUntil          uint64           // the last revision of the user's own rows that the sync covers
+	summaries         func(entity.Ref) entity.Answer[*pb.DialogSummaryResponse]
+	states            pageStates
+	truncated         bool // dialogs stopped at its limit
+	unavailableStates int  // these count toward the page size, because only that many states are prefetched
 }
 
 // dialogs yields the dialogs that the page may examine, by conversation ID.
@@ -93,11 +102,8 @@ func (s *syncPage) dialogs(yield func(uint64, *pb.Dialog) bool) {
 	}
 }
 
-// known yields the conversations that the device may already have.
-func (s *syncPage) known(yield func(entity.Ref) bool) {
-	if s.since.IsZero() {
-		return
-	}
+// conversations yields the page's conversations, except those that the user has left.
+func (s *syncPage) conversations(yield func(entity.Ref) bool) {
 	for id, d := range s.dialogs {
 		if !d.Left && !yield(entity.Conversation(s.Self().Tenant, id)) {
 			return
@@ -108,6 +114,9 @@ func (s *syncPage) known(yield func(entity.Ref) bool) {
 // summaryRequest asks whether a conversation has changed. On the first page, s.until may not be known yet,
 // because it arrives with the answers.
 func (s *syncPage) summaryRequest(ref entity.Ref) entity.Message {
+	if s.since.Of(ref) == 0 { // The device does not have the conversation.
+		return nil
+	}
 	return &pb.DialogSummaryRequest{ConversationId: ref.ID, Since: s.since.Of(ref), Until: cmp.Or(s.until.Of(ref), math.MaxUint64)}
 }
 
@@ -123,7 +132,7 @@ func (s *syncPage) stateRequests(yield func(*pb.StateRequest) bool) {
 func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
 	bytes := 0
 	for id, d := range s.dialogs {
-		if len(resp.Dialogs) == limit {
+		if len(resp.Dialogs)+s.unavailableStates == limit {
 			resp.More = true
 			return
 		}
@@ -143,7 +152,8 @@ func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
 // dialog returns a dialog's changes, or nil if there are none. Changes after s.until are left for the next
 // sync.
 func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
-	if d.Left && !s.since.IsZero() && s.within(d.Revision) {
+	ref := entity.Conversation(s.Self().Tenant, id)
+	if d.Left && !s.since.IsZero() && s.within(ref, d.Revision) {
 		return &pb.SyncedDialog{Dialog: &pb.DialogItem{ConversationId: id, Peer: d.Peer}, Left: true}
 	}
 	req := s.stateRequest(id, d)
@@ -151,6 +161,11 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 		return nil
 	}
 	got := s.states.get(s.View, req)
+	if got == nil {
+		s.unavailableStates++
+		s.skip(ref)
+		return nil
+	}
 	synced := &pb.SyncedDialog{
 		Dialog: itemOf(id, d), Reset_: req.Since == 0 && !s.since.IsZero() || got.Reset_,
 		Events: got.Events, More: got.More, Through: got.Through, Hidden: got.Hidden,
@@ -161,19 +176,25 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 	return synced
 }
 
-// stateRequest returns the request for a dialog's changes, or nil if there are none or the user has left.
-// Its Since is 0 if the dialog is new to the device.
+// stateRequest returns the request for a dialog's changes. It returns nil if there are none, if the user has left, or
+// if it skips the dialog. Its Since is 0 if the dialog is new to the device.
 func (s *syncPage) stateRequest(id uint64, d *pb.Dialog) *pb.StateRequest {
 	if d.Left {
 		return nil
 	}
+	ref := entity.Conversation(s.Self().Tenant, id)
 	var entry *pb.DialogEntry
-	if d.Revision > s.ownSince { // An entry is never newer than its dialog row.
+	if d.Revision > s.ownRowsSince.Of(ref) { // An entry is never newer than its dialog row.
 		entry, _ = entries.Get(s, pb.DialogEntryKey{Conversation: id})
 	}
-	ref := entity.Conversation(s.Self().Tenant, id)
-	anew := s.since.IsZero() || s.within(entry.GetRevision())
-	if entry.GetRevision() > s.ownUntil || !anew && !s.within(d.Revision) && !s.changed(ref) {
+	anew := s.since.Of(ref) == 0 || s.within(ref, entry.GetRevision())
+	switch {
+	case entry.GetRevision() > s.ownUntil:
+		return nil
+	case s.until.Of(ref) == 0: // Its store was unavailable for the first page.
+		s.skip(ref)
+		return nil
+	case !anew && !s.within(ref, d.Revision) && !s.changed(ref):
 		return nil
 	}
 	req := &pb.StateRequest{ConversationId: id, Until: s.until.Of(ref), Limit: s.events}
@@ -183,12 +204,19 @@ func (s *syncPage) stateRequest(id uint64, d *pb.Dialog) *pb.StateRequest {
 	return req
 }
 
-// within reports whether this sync covers the revision of one of the user's own rows.
-func (s *syncPage) within(revision uint64) bool {
-	return revision > s.ownSince && revision <= s.ownUntil
+// within reports whether this sync covers the revision of one of the user's own rows about a conversation.
+func (s *syncPage) within(ref entity.Ref, revision uint64) bool {
+	return revision > s.ownRowsSince.Of(ref) && revision <= s.ownUntil
 }
 
+// changed reports whether a conversation has changed. It skips an unavailable one.
 func (s *syncPage) changed(ref entity.Ref) bool {
-	summary := s.summaries(ref)
+	var summary entity.Answer[*pb.DialogSummaryResponse]
+	if !entity.IfAvailable(s.View, func() { summary = s.summaries(ref) }) {
+		s.skip(ref)
+	}
 	return summary.Reply.GetChanged() || isCorruption(summary.Err)
 }
+
+// skip leaves a conversation's changes to the next sync.
+func (s *syncPage) skip(ref entity.Ref) { s.skipped |= 1 << ref.Shard() }

@@ -19,16 +19,40 @@ import (
 type syncToken struct {
 	since, until entity.Revisions
 	after        uint64
+
+	// The remaining fields are zero unless a sync has skipped unavailable dialogs.
+	skipped  uint64           // bit i is set if this sync has skipped a dialog in shard i
+	ownSince entity.Revisions // replaces since for the user's own rows, by the shard of their conversation
+}
+
+// next returns the token for the sync that follows the last page. It repeats the skipped shards.
+func (t syncToken) next(user entity.Ref) syncToken {
+	if t.skipped == 0 {
+		return syncToken{since: t.until}
+	}
+	return syncToken{
+		since:    t.until.WithShardsOf(t.since, t.skipped),
+		ownSince: entity.SameRevision(t.until.Of(user)).WithShardsOf(t.sinceOfOwnRows(user), t.skipped),
+	}
+}
+
+// sinceOfOwnRows returns the revisions up to which the device has the user's own rows, by the shard of their conversation.
+func (t syncToken) sinceOfOwnRows(user entity.Ref) entity.Revisions {
+	if t.ownSince.IsZero() {
+		return entity.SameRevision(t.since.Of(user))
+	}
+	return t.ownSince
 }
 
 const (
-	// A sealed token is a nonce followed by the encrypted after, since and until. The nonce is half salt and
-	// half keyed hash, so it also authenticates the token.
-	nonceBytes = 16
-	afterBytes = 8
+	// A sealed token is a nonce followed by the encrypted after, since and until, and optionally ownSince and
+	// skipped. The nonce is half salt and half keyed hash, so it also authenticates the token.
+	nonceBytes   = 16
+	afterBytes   = 8
+	skippedBytes = 8
 
 	minTokenBytes = nonceBytes + afterBytes
-	maxTokenBytes = minTokenBytes + 2*entity.MaxRevisionsBytes
+	maxTokenBytes = minTokenBytes + 3*entity.MaxRevisionsBytes + skippedBytes
 )
 
 // seal encrypts the token. It returns "" if there is no data yet.
@@ -37,6 +61,9 @@ func (t syncToken) seal(v *entity.View) string {
 		return ""
 	}
 	body := t.until.AppendTo(t.since.AppendTo(binary.BigEndian.AppendUint64(nil, t.after)))
+	if t.skipped != 0 || !t.ownSince.IsZero() {
+		body = binary.BigEndian.AppendUint64(t.ownSince.AppendTo(body), t.skipped)
+	}
 	salt := v.KeyedHash("sync salt", v.Caller().User, strconv.FormatInt(v.Now().UnixNano(), 10), string(body))[:nonceBytes/2]
 	nonce := nonceOf(v, salt, body)
 	xorKeyStream(v, nonce, body)
@@ -59,11 +86,16 @@ func openToken(v *entity.View, s string) (syncToken, error) {
 		return syncToken{}, nil
 	}
 	since, rest, hasSince := entity.CutRevisions(body[afterBytes:])
-	until, _, hasUntil := entity.CutRevisions(rest)
+	until, rest, hasUntil := entity.CutRevisions(rest)
 	if !hasSince || !hasUntil {
 		return syncToken{}, errInvalidSyncToken
 	}
-	return syncToken{since, until, binary.BigEndian.Uint64(body)}, nil
+	t := syncToken{since: since, until: until, after: binary.BigEndian.Uint64(body)}
+	if ownSince, rest, ok := entity.CutRevisions(rest); ok && len(rest) == skippedBytes {
+		t.ownSince = ownSince
+		t.skipped = binary.BigEndian.Uint64(rest)
+	}
+	return t, nil
 }
 
 // nonceOf binds a token's plaintext to the caller and to the incarnation that its revisions refer to.

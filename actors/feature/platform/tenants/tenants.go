@@ -212,7 +212,7 @@ func put(tx *entity.Tx, row *pb.StoredTenant) {
 	if old, ok := tenants.Get(tx, key); ok {
 		byVersion.Delete(tx, pb.TenantByVersionKey{Version: old.Version})
 	}
-	count.Version++
+	count.Version = tx.Increment(count.Version)
 	row.Version = count.Version
 	counts.Put(tx, count)
 	byVersion.Put(tx, pb.TenantByVersionKey{Version: row.Version}, &pb.TenantByVersion{Number: row.Number})
