@@ -18,7 +18,7 @@ func (n *Node) Checkpoint(ctx context.Context, dir, scratch string, requireSpace
 		}
 		return errSplitInProgress
 	}
-	snapshot, err := n.group.Load().takeGlobalSnapshot(ctx)
+	snapshot, err := n.group.Load().takeGlobalSnapshot(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -28,6 +28,40 @@ func (n *Node) Checkpoint(ctx context.Context, dir, scratch string, requireSpace
 	}
 	err = n.DB.BuildCheckpoint(ctx, dir, scratch, requireSpace, func(put func(entity.Write) error) error { return n.Registry.MergeStores(parts, put) })
 	return errors.Join(err, snapshot.Close())
+}
+
+// AtOneInstant pauses the commits of all replica sets, and calls mark concurrently for each set with the index of its last
+// log entry. It repeats this until no set has committed anything before all calls returned, so mark must be fast.
+// It fails like ConsistentView, or with the error of mark.
+func (n *Node) AtOneInstant(ctx context.Context, mark func(shards entity.ShardRange, index uint64) error) error {
+	snapshot, err := n.group.Load().takeGlobalSnapshot(ctx, mark)
+	if err != nil {
+		return err
+	}
+	return snapshot.Close()
+}
+
+// StartCheckpoint starts to write the node's store, as of a log index, to dir. The node applies no entries until
+// the result is sent, so dir should be on the store's disk. It returns nil if the node is already past the index,
+// or does not reach it during a pause of AtOneInstant.
+func (n *Node) StartCheckpoint(index uint64, dir string) (result <-chan error) {
+	g := n.group.Load()
+	for end := time.Now().Add(maxSnapshotPause); n.Applied() < index && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
+	g.machine.mu.Lock()
+	_, applied, err := readMembership(n.DB, g.identity.Cluster)
+	if err != nil || applied.Index != index || !g.enter() {
+		g.machine.mu.Unlock()
+		return nil
+	}
+	done := make(chan error, 1)
+	go func() { // Exits when the checkpoint is written.
+		defer g.running.Done()
+		defer g.machine.mu.Unlock()
+		done <- n.DB.Checkpoint(dir)
+	}()
+	return done
 }
 
 // BackupsInOtherSets returns the time of the last backup by any running node of another replica set, and of
@@ -49,9 +83,8 @@ func (n *Node) BackupsInOtherSets() (last, onFirstLeader time.Time) {
 
 // StoredShards returns the shards that a store or a checkpoint owns.
 func StoredShards(rows entity.Reader) (entity.ShardRange, error) {
-	text, err := entity.ReadClusterRow(rows, membershipRow)
-	r, decodeErr := decodeMembership(text)
-	if err = errors.Join(err, decodeErr); err != nil || r == nil {
+	r, err := readStoredMembership(rows)
+	if err != nil || r == nil {
 		return entity.AllShards, err
 	}
 	return r.Shards, nil

@@ -84,14 +84,18 @@ var (
 		"a split is in progress; check kith cluster status, and try again when it has finished")
 	errSplitUnfinished = entity.DefineError(entity.Unknown, "split_unfinished",
 		"the split has started, and finishes by itself once both sets have a leader; check kith cluster status")
+	errDifferentBackup = entity.DefineError(entity.Conflict, "different_backup",
+		"the cluster is not being restored from the same backup as this node; restore all replica sets from one backup")
+	errSetAlreadyRestored = entity.DefineError(entity.Conflict, "set_already_restored",
+		"replica set {set} was already restored on another node; add further nodes with an empty data directory")
+	errRestoreInProgress = entity.DefineError(entity.Overloaded, "restore_in_progress",
+		"the cluster is being restored; restore and start one node of every replica set first")
 	errPeerRecovered = entity.DefineError(entity.Conflict, "peer_recovered",
 		"the node now belongs to a recovered copy of this cluster")
 	errClusterMismatch = entity.DefineError(entity.Conflict, "cluster_mismatch",
 		"the node belongs to another cluster, because one of the two was recovered, restored or recreated; stop the outdated cluster, and rejoin its nodes with empty data directories")
 	errPeerAddressReused = entity.DefineError(entity.Conflict, "peer_address_reused",
 		"a different node now uses this address")
-	errClusterUnreachable = entity.DefineError(entity.Overloaded, "cluster_unreachable",
-		"this server cannot reach the rest of its cluster; retry with the same request_id")
 	errLeaderLost = entity.DefineError(entity.Unknown, "leader_lost",
 		"this server lost contact with its cluster, so the request may have taken effect; retry with the same request_id")
 	errLeaderReplyUnreadable = entity.DefineError(entity.Unknown, "leader_reply_unreadable",

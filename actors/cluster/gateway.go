@@ -3,8 +3,11 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
+	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +17,7 @@ import (
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/storage/keyfile"
 )
 
 // GatewaySessions represents the clients connected to a gateway. It is implemented by session.Hub.
@@ -33,6 +37,9 @@ type GatewayConfig struct {
 	Registry *entity.Registry
 	Sessions GatewaySessions
 	Log      *slog.Logger
+	// NodesFile keeps the nodes of a cluster with several replica sets, so that the gateway can start while the
+	// nodes in its invitation are down. It is optional, and has no secrets.
+	NodesFile string
 
 	// Policy returns the policy of a tenant, or nil.
 	Policy func(entity.Tenant) *policy.Policy
@@ -75,7 +82,7 @@ func NewGateway(cfg GatewayConfig) (*Gateway, error) {
 		return nil, err
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
-	first := newSetClient(g.setRouter, setRecord{}, 0) // The feed of set 0 names the other sets.
+	first := newSetClient(g.setRouter, setRecord{Members: g.readNodes()}, 0) // Any node names the other sets.
 	g.routeAllTo(first, first)
 	return g, nil
 }
@@ -84,6 +91,33 @@ func NewGateway(cfg GatewayConfig) (*Gateway, error) {
 func (g *Gateway) Start() {
 	g.Sessions.WatchPresence(g.reportPresence)
 	g.running.Go(func() { g.clientOf(0).run(g.ctx) })
+	g.running.Go(g.saveNodes)
+}
+
+// readNodes returns the nodes in NodesFile, or nil if it is unreadable.
+func (g *Gateway) readNodes() (all []member) {
+	if text, err := keyfile.Read(g.NodesFile); err != nil || json.Unmarshal(text, &all) != nil {
+		return nil
+	}
+	return all
+}
+
+// saveNodes keeps NodesFile up to date until the gateway stops.
+func (g *Gateway) saveNodes() {
+	for saved := g.readNodes(); g.NodesFile != "" && sleep(g.ctx, heartbeatInterval); {
+		var all []member
+		for _, c := range g.clients() {
+			all = append(all, *c.members.Load()...)
+		}
+		if len(g.clients()) == 1 || g.clientIn(clientConnected) == nil || slices.Equal(all, saved) {
+			continue
+		}
+		saved = all
+		text, _ := json.Marshal(all) // Encoding this type cannot fail.
+		if err := cmp.Or(keyfile.MakeFolder(filepath.Dir(g.NodesFile)), keyfile.Replace(g.NodesFile, text)); err != nil {
+			g.Log.Warn("cannot save the cluster's nodes; this gateway can start only if a node in cluster.join is running", "error", err)
+		}
+	}
 }
 
 // Leave is the first step of shutdown. The gateway keeps working, but reports that it is not ready.
@@ -144,7 +178,7 @@ func (g *Gateway) heartbeat() *Heartbeat {
 func (g *Gateway) handleGatewayMessage(from *setClient, m *clusterpb.Message) {
 	switch m := m.Kind.(type) {
 	case *clusterpb.Message_Tenants:
-		if !from.shards().Has(entity.TenantRegistry.Shard()) { // The other sets have older copies.
+		if owner := g.clientOf(entity.TenantRegistry.Shard()); from != owner && owner.publisher.index != 0 { // The other sets have older copies.
 			return
 		}
 		all := make([]entity.Tenant, len(m.Tenants.Numbers))

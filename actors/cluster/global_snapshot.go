@@ -41,6 +41,7 @@ type snapshotRPCs struct {
 type snapshotPart struct {
 	Node   string
 	Shards entity.ShardRange
+	Index  uint64 // of the snapshot's last log entry
 }
 
 // snapshotRead requests a page of a snapshot, and renews its lease.
@@ -83,7 +84,7 @@ func (g *group) beginSnapshot(id uint64) (snapshotPart, error) {
 	}
 	ctx, end := context.WithCancel(g.ctx)
 	s := &leasedSnapshot{resume: resume, expiry: time.AfterFunc(snapshotLease, end), end: end, rows: g.DB.Snapshot()}
-	r, _, err := readMembership(s.rows, g.identity.Cluster)
+	r, applied, err := readMembership(s.rows, g.identity.Cluster)
 	g.leases.Store(id, s)
 	context.AfterFunc(ctx, func() {
 		defer g.running.Done()
@@ -97,7 +98,7 @@ func (g *group) beginSnapshot(id uint64) (snapshotPart, error) {
 		end()
 		return snapshotPart{}, err
 	}
-	return snapshotPart{g.Name(), r.Shards}, nil
+	return snapshotPart{g.Name(), r.Shards, applied.Index}, nil
 }
 
 func (s *leasedSnapshot) close() {

@@ -33,7 +33,7 @@ func (n *Node) ConsistentView(ctx context.Context) (entity.Snapshot, error) {
 	if rows := n.wholeSnapshot(); rows != nil {
 		return rows, nil
 	}
-	return n.group.Load().takeGlobalSnapshot(ctx)
+	return n.group.Load().takeGlobalSnapshot(ctx, nil)
 }
 
 // wholeSnapshot returns a local snapshot, or nil if the node has only some shards.
@@ -46,9 +46,13 @@ func (n *Node) wholeSnapshot() entity.Snapshot {
 	return nil
 }
 
-func (g *group) takeGlobalSnapshot(ctx context.Context) (*globalSnapshot, error) {
+// ErrTooLate is returned by the mark function of AtOneInstant to ask for another attempt.
+var ErrTooLate = errors.New("the replica set has committed another entry")
+
+// takeGlobalSnapshot implements ConsistentView and AtOneInstant. mark may be nil.
+func (g *group) takeGlobalSnapshot(ctx context.Context, mark func(entity.ShardRange, uint64) error) (*globalSnapshot, error) {
 	for range maxSnapshotAttempts {
-		v, unchanged, err := g.tryGlobalSnapshot(ctx)
+		v, unchanged, err := g.tryGlobalSnapshot(ctx, mark)
 		if err == nil && unchanged {
 			return v, nil
 		}
@@ -63,7 +67,7 @@ func (g *group) takeGlobalSnapshot(ctx context.Context) (*globalSnapshot, error)
 }
 
 // tryGlobalSnapshot runs both rounds once. The caller must close v, even after an error.
-func (g *group) tryGlobalSnapshot(ctx context.Context) (v *globalSnapshot, unchanged bool, err error) {
+func (g *group) tryGlobalSnapshot(ctx context.Context, mark func(entity.ShardRange, uint64) error) (v *globalSnapshot, unchanged bool, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	v = &globalSnapshot{sets: map[uint16]setSnapshot{}, stop: stop}
 	id := newID()
@@ -76,6 +80,14 @@ func (g *group) tryGlobalSnapshot(ctx context.Context) (v *globalSnapshot, uncha
 	}
 	isMissing := func(r entity.ShardRange) bool { return v.sets[r.First].Shards != r }
 	if err != nil || slices.ContainsFunc(v.shards.Ranges(), isMissing) { // This node may not know about a new set yet.
+		return v, false, err
+	}
+	if mark != nil {
+		_, err = eachSet(v.shards.Ranges(), func(set uint16) (struct{}, error) { return struct{}{}, mark(v.sets[set].Shards, v.sets[set].Index) })
+	}
+	if errors.Is(err, ErrTooLate) {
+		return v, false, nil
+	} else if err != nil {
 		return v, false, err
 	}
 	confirmed, err := eachSet(v.shards.Ranges(), func(set uint16) (bool, error) { return g.snapshots.confirm(ctx, v.sets[set].Node, id) })

@@ -94,9 +94,12 @@ func (n *Node) ownIdentity() (*identity, error) {
 		return nil, err
 	}
 	r, _, err := readMembership(n.DB, n.DB.Incarnation())
+	shards, _ := StoredShards(n.DB) // It reads the same row.
 	switch {
 	case err != nil:
 		return nil, err
+	case r == nil && shards != entity.AllShards:
+		return nil, fmt.Errorf("the store is a copy that has only shards %s; use kith restore --replica-set", shards)
 	case c == nil && r != nil:
 		return nil, unusableFolder(n.Folders.own("") + " is missing")
 	case c == nil || c.Cluster == 0:

@@ -27,6 +27,10 @@ type membership struct {
 	Sets   []setRecord       `json:"sets,omitempty"`  // all sets, as far as this one knows; nil before the first split
 	Split  *splitRecord      `json:"split,omitempty"` // set while a split is unfinished
 	Moved  []uint64          `json:"moved,omitempty"` // IDs of the former members that a split put into another set
+
+	// RolledBack is set from the set's recovery or restore until the erasures have been applied again.
+	RolledBack bool   `json:"rolled_back,omitempty"`
+	Backup     string `json:"backup,omitempty"` // the ID of the restored backup; cleared with RolledBack
 }
 
 // member describes one node. Its ID is tied to the data directory: a node that restarts with an empty
@@ -74,6 +78,15 @@ func readMembership(rows entity.Reader, incarnation uint64) (*membership, raft.E
 		return nil, raft.EntryID{}, nil
 	}
 	return r, raft.EntryID{Index: binary.BigEndian.Uint64(place), Term: binary.BigEndian.Uint64(place[8:])}, nil
+}
+
+// readStoredMembership returns a store's membership, even if it is from before a restore, or nil.
+func readStoredMembership(rows entity.Reader) (*membership, error) {
+	text, err := entity.ReadClusterRow(rows, membershipRow)
+	if err != nil {
+		return nil, err
+	}
+	return decodeMembership(text)
 }
 
 func appliedWrite(p raft.EntryID) entity.Write {

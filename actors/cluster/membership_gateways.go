@@ -67,6 +67,9 @@ func (t *term) addGatewayKey(k gatewayKey) (id string, err error) {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	next := t.machine.membership.Load().clone()
+	if next.Backup != "" {
+		return "", errRestoreInProgress
+	}
 	if len(next.GatewayKeys) >= maxGatewayKeys {
 		return "", errTooManyGatewayInvitations.With(maxGatewayKeys)
 	}

@@ -141,16 +141,22 @@ func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*cluster
 			return nil, errTooManyJoiningNodes
 		}
 	}
-	if _, err := g.rpcs.admit(a); err != nil {
+	given := &clusterpb.JoinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addresses: []string{g.transport.addr}}
+	var err error
+	if a.Backup == "" {
+		_, err = g.rpcs.admit(a)
+	} else {
+		given.Sets, err = g.rpcs.admitSet(0, a)
+	}
+	if err != nil {
 		return nil, err
 	}
-	given := &clusterpb.JoinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addresses: []string{g.transport.addr}}
 	for _, p := range *g.peers.Load() {
 		if p.id != a.Id {
 			given.Addresses = append(given.Addresses, *p.addr.Load())
 		}
 	}
-	err := g.CatchUp()
+	err = g.CatchUp()
 	if err == nil {
 		given.Files, err = g.Folders.readShared()
 	}
@@ -256,9 +262,32 @@ const bootstrapDelay = 3 * time.Second
 // join joins a cluster and returns the new member's identity. It returns nil, nil if this node should
 // bootstrap the cluster instead.
 func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Logger) (*identity, error) {
-	l, addrs, secret, err := joinTransport(s)
+	c, given, err := requestAdmission(ctx, s, f, c, nil, log)
 	if err != nil {
 		return nil, err
+	}
+	if given == nil {
+		return nil, os.RemoveAll(f.own(""))
+	}
+	db, _, err := f.openLog(c, log)
+	if err != nil {
+		return nil, err
+	}
+	c.Fetch = given.Addresses
+	if err := errors.Join(db.Close(), f.writeIdentity(c)); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// requestAdmission calls requestJoin, and stores the shared files. It returns the member's identity, which the caller must
+// complete and write. c is from an earlier attempt, or nil. restored describes the replica set that the node has restored, if any.
+func requestAdmission(
+	ctx context.Context, s Settings, f Folders, c *identity, restored *membership, log *slog.Logger,
+) (*identity, *clusterpb.JoinResponse, error) {
+	l, addrs, secret, err := joinTransport(s)
+	if err != nil {
+		return nil, nil, err
 	}
 	defer l.close()
 	if c == nil { // Persist the ID first, so that an interrupted join resumes as the same member.
@@ -269,30 +298,20 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 		c.Listen, err = freeAddress(s.Listen)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	a := &clusterpb.JoinRequest{Id: c.ID, Name: s.name(), Address: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Region: s.Region, Secret: secret}
-	given, err := requestJoin(ctx, l, addrs, a, s.isFounder(), log)
-	if err != nil {
-		return nil, err
+	if restored != nil {
+		a.Backup = restored.Backup
+		a.Set = uint32(restored.Shards.First)
 	}
+	given, err := requestJoin(ctx, l, addrs, a, s.isFounder() && restored == nil, log)
 	if given == nil {
-		return nil, os.RemoveAll(f.own(""))
-	}
-	if err := f.writeShared(given.Files); err != nil {
-		return nil, err
-	}
-	db, _, err := f.openLog(c, log)
-	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	c.Cluster = given.Cluster
 	c.Key = given.Key
-	c.Fetch = given.Addresses
-	if err := errors.Join(db.Close(), f.writeIdentity(c)); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return c, given, f.writeShared(given.Files)
 }
 
 // freeAddress checks that the node can listen on addr. It returns addr, with port 0 replaced by a free

@@ -122,13 +122,8 @@ func (t *term) admit(a admission) (none struct{}, err error) {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	next := t.machine.membership.Load().clone()
-	if !a.HasKey {
-		hash := sha256.Sum256(a.Secret)
-		i := slices.IndexFunc(next.Invitations, func(i invitationRecord) bool { return bytes.Equal(i.Hash, hash[:]) })
-		if i < 0 || t.Now().After(next.Invitations[i].Until) || next.Invitations[i].UsedBy != 0 && next.Invitations[i].UsedBy != a.Id {
-			return none, errClusterInvitationExpired
-		}
-		next.Invitations[i].UsedBy = a.Id
+	if err := next.useInvitation(a, t.Now()); err != nil {
+		return none, err
 	}
 	namesake := next.byName(a.Name)
 	elsewhere, otherSet := next.inOtherSet(a.Name)
@@ -137,6 +132,8 @@ func (t *term) admit(a admission) (none struct{}, err error) {
 		return none, nil
 	case a.Id == 0 || a.Id>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Address, "") != nil || slices.Contains(next.Removed, a.Id):
 		return none, errNodeCannotJoin
+	case next.Backup != "":
+		return none, errRestoreInProgress
 	case elsewhere != nil:
 		return none, errNodeInOtherSet.With(a.Name, otherSet)
 	case a.Contract < next.Contract:
@@ -159,6 +156,20 @@ func (t *term) admit(a admission) (none struct{}, err error) {
 	next.Members = append(next.Members, member{ID: a.Id, Name: a.Name, Addr: a.Address})
 	t.Log.Info("adding node", "node", a.Name, "address", a.Address)
 	return none, t.change(a.Id, raft.Learner, next)
+}
+
+// useInvitation marks the invitation of a node without the cluster key as used, or fails if it is not valid.
+func (r *membership) useInvitation(a admission, now time.Time) error {
+	if a.HasKey {
+		return nil
+	}
+	hash := sha256.Sum256(a.Secret)
+	i := slices.IndexFunc(r.Invitations, func(i invitationRecord) bool { return bytes.Equal(i.Hash, hash[:]) })
+	if i < 0 || now.After(r.Invitations[i].Until) || r.Invitations[i].UsedBy != 0 && r.Invitations[i].UsedBy != a.Id {
+		return errClusterInvitationExpired
+	}
+	r.Invitations[i].UsedBy = a.Id
+	return nil
 }
 
 func (g *group) memberByName(name string) (*member, error) {

@@ -215,13 +215,13 @@ func (n *Node) readIndex(then func(refused *entity.Error)) {
 	case g == nil:
 		then(nil)
 	case g.isolated.Load():
-		then(errClusterUnreachable)
+		then(entity.ErrClusterUnreachable)
 	default:
 		g.member.ReadIndex(func(sure bool) {
 			if sure {
 				then(nil)
 			} else {
-				then(errClusterUnreachable)
+				then(entity.ErrClusterUnreachable)
 			}
 		})
 	}

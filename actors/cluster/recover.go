@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
+	"kith/actors/entity"
 	"kith/storage"
 	"kith/storage/keyring"
 )
@@ -21,13 +22,18 @@ type Recovery struct {
 	Lost    []string // names of the other members
 	Entries int      // number of log entries not yet applied to the store
 	HasLog  bool
+
+	// Shards is the node's replica set. The fields below it are set only if there are other sets.
+	Shards  entity.ShardRange
+	Checked bool   // a node of another set has confirmed that this set is down
+	Missing uint64 // log entries that other sets have received from this set, but that this node lacks
 }
 
-// Recover turns a stopped member into a one-node cluster after a permanent loss of quorum. It applies
+// Recover makes a stopped member the only member of its replica set after a permanent loss of quorum. It applies
 // every entry in the local log, committed or not, and changes nothing unless agree returns nil.
 //
-// Writes that never reached this node are lost. The store therefore gets a new incarnation, which makes
-// clients resync and locks out the old members.
+// Writes that never reached this node are lost. The set therefore gets a new incarnation, which makes
+// clients resync, and the old members are locked out.
 func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *slog.Logger, agree func(Recovery) error) error {
 	c, err := f.readIdentity()
 	if err != nil {
@@ -40,7 +46,16 @@ func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *sl
 	if err := confirmAndApplyLog(ctx, s, f, db, c, log, agree); err != nil {
 		return err
 	}
-	return resetToStandalone(f, db, c)
+	r, applied, err := readMembership(db, c.Cluster)
+	switch {
+	case err != nil:
+		return err
+	case r.Sets == nil:
+		return resetToStandalone(f, db, c)
+	case r.Split != nil:
+		return errRecoverDuringSplit
+	}
+	return recoverSet(f, db, c, r, applied, log)
 }
 
 // confirmAndApplyLog checks that the cluster is lost, asks agree, and applies the log entries that the store lacks.
@@ -49,10 +64,7 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 	if r == nil {
 		return errors.Join(err, errNoMember)
 	}
-	if r.Sets != nil {
-		return errRecoverSharded
-	}
-	plan := Recovery{Name: s.name()}
+	plan := Recovery{Name: s.name(), Shards: r.Shards}
 	own := applied
 	logStore, entries, err := f.openLog(c, log)
 	if errors.Is(err, keyring.ErrUnknownKey) || errors.Is(err, storage.ErrKeyRequired) { // The log is intact, so it must not be discarded.
@@ -69,7 +81,16 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 			plan.Lost = append(plan.Lost, m.Name)
 		}
 	}
-	if err := requireNoMajority(ctx, c, r, own); err != nil {
+	l, err := newTransport(c.Key)
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	l.cluster, l.id = c.Cluster, c.ID
+	if err := requireNoMajority(ctx, l, r, own); err != nil {
+		return err
+	}
+	if err := plan.askOtherSets(ctx, l, r, max(own.Index, applied.Index)); err != nil {
 		return err
 	}
 	if err := agree(plan); err != nil {
@@ -80,15 +101,16 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 		if err := entries.EntriesAfter(applied, m.Apply); err != nil && !errors.Is(err, ErrBehind) {
 			return err
 		}
-		if r := m.membership.Load(); r != nil && r.Sets != nil {
-			return errRecoverSharded
-		}
 	}
 	return nil
 }
 
-var errRecoverSharded = errors.New("this node has only one replica set's data, and the other sets may depend on writes that it lacks; " +
-	"bring back a majority of its set, or restore the whole cluster from a backup")
+var (
+	errRecoverWithoutIdentity = errors.New("this node has only one replica set's data, and has lost the cluster key; " +
+		"recover another node of its set, or restore the whole cluster from a backup")
+	errRecoverDuringSplit = errors.New("this node has not seen the end of a split, so two sets could own the same shards; " +
+		"recover another node of its set, or restore the whole cluster from a backup")
+)
 
 var errNoMember = errors.New("this data directory does not belong to a cluster, so there is nothing to recover; start it with kith serve")
 
@@ -98,9 +120,9 @@ func recoverWithoutIdentity(db *storage.DB, s Settings, agree func(Recovery) err
 	if r, _, err := readMembership(db, db.Incarnation()); r == nil {
 		return cmp.Or(err, errNoMember)
 	} else if r.Sets != nil {
-		return errRecoverSharded
+		return errRecoverWithoutIdentity
 	}
-	if err := agree(Recovery{Name: s.name()}); err != nil {
+	if err := agree(Recovery{Name: s.name(), Shards: entity.AllShards}); err != nil {
 		return err
 	}
 	return db.Reincarnate()
@@ -108,17 +130,11 @@ func recoverWithoutIdentity(db *storage.DB, s Settings, agree func(Recovery) err
 
 // requireNoMajority contacts the other members to prevent a split brain. It fails if the cluster can still
 // reach a quorum, was already recovered, or has a running member with a newer log.
-func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft.EntryID) error {
-	l, err := newTransport(c.Key)
-	if err != nil {
-		return err
-	}
-	defer l.close()
-	l.cluster, l.id = c.Cluster, c.ID
-	running := map[uint64]bool{c.ID: true}
+func requireNoMajority(ctx context.Context, l *transport, r *membership, own raft.EntryID) error {
+	running := map[uint64]bool{l.id: true}
 	names := []string{}
 	for _, m := range r.Members {
-		if m.ID == c.ID {
+		if m.ID == l.id {
 			continue
 		}
 		asking, cancel := context.WithTimeout(ctx, connectTimeout)

@@ -49,7 +49,7 @@ func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Err
 	defer r.mu.Unlock()
 	switch {
 	case r.closed:
-		return errClusterUnreachable
+		return entity.ErrClusterUnreachable
 	case len(r.open) >= maxPendingCalls:
 		return entity.ErrServerOverloaded
 	}
@@ -155,7 +155,7 @@ func (r *router) refuse(closed bool) {
 		case o.sent:
 			o.done(entity.Result{Err: errLeaderLost})
 		default:
-			o.done(entity.Result{Err: errClusterUnreachable})
+			o.done(entity.Result{Err: entity.ErrClusterUnreachable})
 		}
 	}
 }

@@ -94,17 +94,17 @@ func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clust
 
 // invoke runs a procedure on a peer, and decodes the result into response. It gives up after rpcTimeout.
 func (g *group) invoke(ctx context.Context, p *peer, name string, request, response any) error {
-	return g.invokeAt(ctx, p.address(), name, request, response)
+	return g.transport.invoke(ctx, p.address(), name, request, response)
 }
 
-func (g *group) invokeAt(ctx context.Context, to address, name string, request, response any) error {
+func (t *transport) invoke(ctx context.Context, to address, name string, request, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, rpcTimeout)
 	defer cancel()
 	text, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	reply, err := g.transport.client(to).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
+	reply, err := t.client(to).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) fun
 		}
 		for _, l := range g.sets.clientLinks() {
 			if l.name() == node {
-				err = g.invokeAt(ctx, address{addr: l.addr}, name, q, &a)
+				err = g.transport.invoke(ctx, address{addr: l.addr}, name, q, &a)
 				return a, err
 			}
 		}
@@ -202,6 +202,8 @@ type leaderRPCs struct {
 	admit   func(admission) (struct{}, error)
 
 	// These take the ID of a replica set.
+	admitSet         func(uint16, admission) ([]byte, error)
+	finishRollback   func(uint16, struct{}) (struct{}, error)
 	remove, lead     func(uint16, string) (struct{}, error)
 	compare          func(uint16, struct{}) (uint64, error)
 	comparison       func(uint16, uint64) (*ComparisonResult, error)
@@ -226,6 +228,9 @@ func (a *leaderRPCs) register(n *Node) {
 	a.tenants.register(n)
 	a.invite = inTerm(n, "invite", (*term).invite)
 	a.admit = inTerm(n, "admit", (*term).admit)
+	a.admitSet = inTermOfSet(n, "admit_set", (*term).admitSet)
+	a.finishRollback = inTermOfSet(n, "finish_rollback", (*term).finishRollback)
+	register(n, describeSetRPC, n.describeSet)
 	a.remove = inTermOfSet(n, "remove", (*term).remove)
 	a.lead = inTermOfSet(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTermOfSet(n, "compare", (*term).compareAll)

@@ -212,7 +212,7 @@ func (c *setClient) checkGate(feedWorks bool) {
 }
 
 func failUnreachable(_ *entity.Call, done func(entity.Result)) {
-	done(entity.Result{Err: errClusterUnreachable})
+	done(entity.Result{Err: entity.ErrClusterUnreachable})
 }
 
 // recoverCallback keeps one session's panic from stopping the process. The value may contain the text of a

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
 )
 
 // A nodeLink is a setClient's connection to the node at one address. It reopens its Feed stream until it is
@@ -181,14 +182,21 @@ func (c *setClient) runLink(ctx context.Context, end context.CancelCauseFunc, l 
 	})
 }
 
+// handleHeartbeat records a node's heartbeat. The caller must hold c.publishMu.
 func (c *setClient) handleHeartbeat(l *nodeLink, text []byte) error {
 	h := &Heartbeat{}
 	if err := json.Unmarshal(text, h); err != nil {
 		return err
 	}
 	if h.Shards.First != c.set {
+		if c.gateway != nil && c.publisher.index == 0 { // The set may be down, so do not wait for its feed to name the others.
+			c.followSplits(c.set, h.Sets, 0)
+		}
 		c.noteMembers(h.Sets)
 		return errWrongSet
+	}
+	if entity.Generation(h.Applied) < entity.Generation(c.publisher.index) {
+		return errNodeRemoved // It was lost before the set's recovery.
 	}
 	if before := l.heartbeat.Swap(h); before == nil || before.Ready != h.Ready || before.Leader != h.Leader {
 		c.checkNow()

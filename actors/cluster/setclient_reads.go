@@ -43,7 +43,7 @@ func (p *pendingReads) add(r *clusterpb.Read, done func(*clusterpb.ReadResult)) 
 	defer p.mu.Unlock()
 	switch {
 	case p.closed:
-		return errClusterUnreachable
+		return entity.ErrClusterUnreachable
 	case len(p.byID) >= maxPendingReads:
 		return entity.ErrServerOverloaded
 	case p.byID == nil:
@@ -92,7 +92,7 @@ func (p *pendingReads) refuse(closed bool) {
 	}
 	p.mu.Unlock()
 	for _, r := range failed {
-		r.done(&clusterpb.ReadResult{Error: errClusterUnreachable.Proto()})
+		r.done(&clusterpb.ReadResult{Error: entity.ErrClusterUnreachable.Proto()})
 	}
 }
 

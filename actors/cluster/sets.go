@@ -115,7 +115,7 @@ func (s *setRouter) followSplits(set uint16, all []setRecord, index uint64) {
 // noteMembers gives the clients the addresses that another set knows, in case theirs are all outdated.
 func (s *setRouter) noteMembers(all []setRecord) {
 	for _, r := range all {
-		if c := s.clientOf(r.Shards.First); c != nil && c.set == r.Shards.First && c.state.Load() != clientConnected {
+		if c := s.clientOf(r.Shards.First); c != nil && c.set == r.Shards.First && len(r.Members) > 0 && c.state.Load() != clientConnected {
 			c.members.Store(&r.Members)
 		}
 	}

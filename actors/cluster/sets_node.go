@@ -113,6 +113,12 @@ func (o ownSet) subscribedPositions(
 // otherSets implements host.OtherSets.
 type otherSets struct{ *Node }
 
+// Available implements host.OtherSets.
+func (o otherSets) Available(shard uint16) bool {
+	c := o.group.Load().sets.clientOf(shard)
+	return c == nil || c.state.Load() != clientIsolated
+}
+
 // Ask implements host.OtherSets.
 func (o otherSets) Ask(b host.AskBatch, done func([]byte, entity.Result)) {
 	c := o.group.Load().sets.clientOf(b.Shards.First)
@@ -141,11 +147,15 @@ func (g *group) copyFromOtherSets(next *membership) {
 	if t.shards == 0 || t.shards.RangeOf(next.Shards.First) != next.Shards {
 		return
 	}
+	stored := next.Sets
 	next.Sets = nil
 	for _, shards := range t.shards.Ranges() {
 		members := next.Members
 		if c, ok := t.backends[shards.First].(*setClient); ok {
 			members = *c.members.Load()
+		}
+		if len(members) == 0 { // The set's first member has just joined, or it has not been restored yet.
+			members = membersOf(stored, shards)
 		}
 		next.Sets = append(next.Sets, setRecord{shards, members})
 	}
@@ -154,4 +164,11 @@ func (g *group) copyFromOtherSets(next *membership) {
 			next.GatewayKeys = h.GatewayKeys
 		}
 	}
+}
+
+func membersOf(sets []setRecord, shards entity.ShardRange) []member {
+	if i := slices.IndexFunc(sets, func(s setRecord) bool { return s.Shards == shards }); i >= 0 {
+		return sets[i].Members
+	}
+	return nil
 }

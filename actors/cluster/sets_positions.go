@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 
@@ -55,8 +56,7 @@ type logsInSet struct {
 // set adds the positions in its own. That read follows the user's presence on the set's feed, so no event
 // falls between a position and the live events.
 //
-// The logs of an unavailable set are omitted, like those beyond the channel limit, so that the user can still
-// use their other conversations.
+// The logs of an unavailable set have no positions, so that the user can still use their other conversations.
 func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	t := s.table.Load()
 	parts := map[setBackend]*logsInSet{}
@@ -85,13 +85,14 @@ func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, hea
 		}
 		scatterGather(parts, func(b setBackend, part *logsInSet, done func(entity.InitialPositions)) {
 			if c, ok := b.(*setClient); ok && c.state.Load() == clientIsolated {
-				done(entity.InitialPositions{More: true})
+				done(entity.InitialPositions{More: true, Unavailable: slices.Collect(maps.Keys(part.heard))})
 				return
 			}
 			b.subscribedPositions(viewer, gone, part.subscriptions, part.heard, done)
 		}, func(results map[setBackend]entity.InitialPositions) {
 			for _, r := range results {
 				w.Positions = append(w.Positions, r.Positions...)
+				w.Unavailable = append(w.Unavailable, r.Unavailable...)
 				w.More = w.More || r.More
 			}
 			done(keepLatest(w, entity.MaxChannels.Of(pol)))
@@ -109,7 +110,7 @@ func keepLatest(w entity.InitialPositions, limit int) entity.InitialPositions {
 			kept = append(kept, p)
 		}
 	}
-	return entity.InitialPositions{Positions: kept, More: w.More || limit < 0}
+	return entity.InitialPositions{Positions: kept, More: w.More || limit < 0, Unavailable: w.Unavailable}
 }
 
 // scatterGather starts a read for each part, and calls done once all have their results.

@@ -89,5 +89,5 @@ func (g *group) invokeSet(ctx context.Context, shard uint16, name string, reques
 	if l == nil {
 		return errNoLeader
 	}
-	return g.invokeAt(ctx, address{addr: l.addr}, name, request, response)
+	return g.transport.invoke(ctx, address{addr: l.addr}, name, request, response)
 }

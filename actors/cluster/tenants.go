@@ -106,7 +106,7 @@ func (g *group) fetchTenantNumbers(lives map[string]uint64) (writes []entity.Wri
 	if !slices.ContainsFunc(addrs, func(addr string) bool {
 		ctx, cancel := context.WithTimeout(withSet(g.ctx, 0), downTimeout)
 		defer cancel()
-		err = g.invokeAt(ctx, address{addr: addr}, numberTenantsRPC, lives, &numbers)
+		err = g.transport.invoke(ctx, address{addr: addr}, numberTenantsRPC, lives, &numbers)
 		return err == nil
 	}) {
 		return nil, errors.Join(errors.New("replica set 0 has not assigned the numbers"), err)

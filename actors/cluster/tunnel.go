@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
 )
 
 // A gateway runs no HTTP services, which need signing keys, mail passwords and storage credentials. It
@@ -72,7 +73,7 @@ func (g *Gateway) DialHTTP(ctx context.Context, client netip.Addr) (net.Conn, er
 		}
 		ready = slices.DeleteFunc(ready, func(l *nodeLink) bool { return l == best })
 	}
-	return nil, errClusterUnreachable
+	return nil, entity.ErrClusterUnreachable
 }
 
 func (g *Gateway) openTunnel(l *nodeLink, client netip.Addr) (net.Conn, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/dustin/go-humanize"
 
+	"kith/actors/entity"
 	"kith/storage/keyfile"
 )
 
@@ -47,8 +48,21 @@ type Info struct {
 	LostFiles int64 `json:"lost_files,omitempty"`  // uploaded files that were missing or damaged
 	FilesInS3 bool  `json:"files_in_s3,omitempty"` // uploaded files are in files.s3, and not in the backup
 
-	UploadID string `json:"upload_id,omitempty"` // the backup's directory in the bucket
+	UploadID string `json:"upload_id,omitempty"` // identifies the backup, and its directory in the bucket
+	Sets     []Set  `json:"sets,omitempty"`      // only in a bucket, and not for backups from version 1.0
 	Location string `json:"location,omitempty"`  // a path, or S3Prefix and the name; not stored
+
+	manifestKey string // where it was found in a bucket
+}
+
+// A Set describes the part of a backup that one replica set has uploaded. A single server has one.
+type Set struct {
+	Shards   entity.ShardRange `json:"shards"`
+	Node     string            `json:"node"`
+	Files    int64             `json:"files"`
+	Bytes    int64             `json:"bytes"`
+	Uploaded int64             `json:"uploaded"` // bytes that no earlier backup had
+	Index    string            `json:"index"`    // SHA-256 of the list of files, in hex
 }
 
 // WriteManifest measures the backup in dir, sets Parts and Bytes, and writes the manifest durably.

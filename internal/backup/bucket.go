@@ -3,30 +3,31 @@ package backup
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
+	"maps"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/internal/datadir"
 	"kith/storage/objects"
 )
 
 // Key prefixes in the bucket, relative to the configured prefix.
 const (
-	manifestsDir = "kith-manifests/" // NAME.json
-	dataDir      = "kith-data/"      // UPLOAD-ID/ mirrors a backup directory
-	erasuresDir  = "kith-erased/"    // see SyncErasures
+	manifestsDir = "kith-backups/" // NAME.json
+	objectsDir   = "kith-objects/" // UPLOAD-ID/SET.index lists a set's files, and UPLOAD-ID/SET/ has the new ones
+	uploadsDir   = "kith-uploads/" // UPLOAD-ID marks an upload in progress
+	erasuresDir  = "kith-erased/"  // see SyncErasures
+
+	// Version 1.0 wrote full copies. It deletes whole directories, so it must not see backups that share files.
+	fullManifestsDir = "kith-manifests/" // NAME.json
+	fullDataDir      = "kith-data/"      // UPLOAD-ID/ mirrors a backup directory
 )
 
 const (
@@ -42,11 +43,12 @@ const (
 	maxReadBytes = 256 << 20
 )
 
-// ErrIncomplete means that objects of a finished backup have disappeared from the bucket.
+// ErrIncomplete means that objects of a finished backup have disappeared from the bucket, or were altered.
 var ErrIncomplete = errors.New("the backup is incomplete")
 
 // Bucket stores backups in S3. The manifest marks a backup as complete, so it is uploaded last and deleted
-// first. Each upload uses a unique directory, so servers can share a bucket safely.
+// first. Each upload writes to a unique directory, so servers can share a bucket safely. A backup refers to the
+// objects of an earlier one for its unchanged files.
 type Bucket struct {
 	s3      *objects.Bucket
 	address string
@@ -64,149 +66,138 @@ func OpenBucket(c objects.S3Config) (*Bucket, error) {
 	return &Bucket{s3, "s3://" + path.Join(c.Bucket, c.Prefix)}, nil
 }
 
-// Upload copies the backup in dir, whose manifest is b, to the bucket.
-func (s *Bucket) Upload(ctx context.Context, dir string, b Info) error {
-	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
-	defer cancel()
-	began := time.Now()
-	b.UploadID = b.At.UTC().Format(NameLayout) + "_" + rand.Text()
-	if err := s.uploadData(ctx, dir, b.UploadID); err != nil {
-		_ = s.deleteData(ctx, b.UploadID) // DeleteAbandoned retries the cleanup.
-		return err
-	}
-	b.TookMs += time.Since(began).Milliseconds()
-	manifest, err := json.Marshal(b)
-	if err != nil {
-		return err
-	}
-	return s.s3.Put(ctx, manifestKey(b.Name), manifest)
-}
-
-// Download copies the named backup and the current erasure list into dir, which must be empty. If some
-// objects are missing, it downloads the rest and returns ErrIncomplete.
-func (s *Bucket) Download(ctx context.Context, name, dir string) (backupDir string, err error) {
-	b, err := s.readManifest(ctx, name)
-	switch {
-	case errors.Is(err, objects.ErrNotFound):
-		return "", fmt.Errorf("%s has no backup named %q; see kith backup list", s.address, name)
-	case err != nil:
-		return "", err
-	case b.UploadID == "":
-		return "", fmt.Errorf("the manifest of %q is damaged; use another backup", name)
-	}
-	if err := RequireSpace(dir, b.Bytes); err != nil {
-		return "", err
-	}
-	backupDir = filepath.Join(dir, "backup")
-	if !b.FilesInS3 { // S3 does not preserve empty directories.
-		if err := os.MkdirAll(filepath.Join(backupDir, datadir.Files, datadir.Objects), 0o700); err != nil {
-			return "", err
-		}
-	}
-	count, err := s.eachObject(ctx, b.UploadID, func(ctx context.Context, key, file string) error {
-		if !filepath.IsLocal(file) {
-			return fmt.Errorf("the backup contains an invalid path: %q", file)
-		}
-		return s.downloadFile(ctx, key, filepath.Join(backupDir, file))
-	})
-	if err == nil {
-		err = s.downloadErasures(ctx, filepath.Join(dir, datadir.ErasedFile))
-	}
-	if want := b.Parts + 1; err == nil && count < want {
-		err = fmt.Errorf("%w: the bucket has %d of its %d objects", ErrIncomplete, count, want)
-	}
-	return backupDir, err
-}
-
-// DeleteAbandoned removes the data of interrupted uploads and deletions.
-func (s *Bucket) DeleteAbandoned(ctx context.Context, now time.Time) error {
+// DeleteUnused removes the objects that no backup needs, such as those of deleted backups and interrupted uploads.
+//
+// The order of its three listings matters. An upload is marked before it has objects, and has its manifest before the
+// mark is removed, so one of the two protects every listed object that is needed. See also Upload.Finish.
+func (s *Bucket) DeleteUnused(ctx context.Context, now time.Time) error {
+	stored, objectsErr := s.listKeys(ctx, objectsDir, fullDataDir)
+	uploads, uploadsErr := s.listKeys(ctx, uploadsDir)
 	all, err := s.list(ctx)
-	isUsed := func(id string) bool { return slices.ContainsFunc(all, func(b Info) bool { return b.UploadID == id }) }
-	if err != nil || isUsed("") { // Any directory could belong to a damaged manifest.
+	if err = errors.Join(objectsErr, uploadsErr, err); err != nil {
 		return err
 	}
-	return s.s3.List(ctx, dataDir, false, func(folder string) error {
-		id := strings.TrimSuffix(folder, "/")
-		timestamp, _, _ := strings.Cut(id, "_")
-		if at, err := time.Parse(NameLayout, timestamp); err == nil && now.Sub(at) > abandonedAfter && !isUsed(id) {
-			return s.deleteData(ctx, id)
+	for _, b := range all {
+		files, err := s.allFiles(ctx, b)
+		if err != nil {
+			return fmt.Errorf("cannot tell which files the backup %q needs: %w; remove it with kith backup delete", b.Name, err)
 		}
-		return nil
-	})
+		for _, f := range files {
+			delete(stored, f.Key)
+		}
+		for _, set := range b.Sets {
+			delete(stored, indexKey(b.UploadID, set.Shards.First))
+		}
+	}
+	var unused []string
+	for key := range stored {
+		dir, rest, _ := strings.Cut(key, "/")
+		id, _, _ := strings.Cut(rest, "/")
+		mayBeUploading := uploads[uploadsDir+id] || dir+"/" == fullDataDir
+		if !mayBeUploading || isAbandoned(id, now) {
+			unused = append(unused, key)
+		}
+	}
+	for key := range uploads {
+		if isAbandoned(strings.TrimPrefix(key, uploadsDir), now) {
+			unused = append(unused, key)
+		}
+	}
+	return inParallel(ctx, unused, s.s3.Delete)
 }
 
-func (s *Bucket) uploadData(ctx context.Context, dir, id string) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(maxTransfers)
-	err := fs.WalkDir(os.DirFS(dir), ".", func(file string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
-			group.Go(func() error { return s.s3.PutFile(ctx, dataDir+id+"/"+file, filepath.Join(dir, file)) })
-		}
-		return cmp.Or(err, ctx.Err())
-	})
-	return cmp.Or(group.Wait(), err)
+func isAbandoned(uploadID string, now time.Time) bool {
+	timestamp, _, _ := strings.Cut(uploadID, "_")
+	at, err := time.Parse(NameLayout, timestamp)
+	return err == nil && now.Sub(at) > abandonedAfter
 }
 
-func (s *Bucket) downloadFile(ctx context.Context, key, to string) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
-		return err
+// allFiles returns the files of all sets of a backup.
+func (s *Bucket) allFiles(ctx context.Context, b Info) (all []file, err error) {
+	if b.UploadID == "" {
+		return nil, errors.New("its manifest is damaged")
 	}
-	body, err := s.s3.Get(ctx, key)
-	if err != nil {
-		return err
+	for _, set := range b.sets() {
+		files, err := s.readIndex(ctx, b, set)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, files...)
 	}
-	defer body.Close() //nolint:errcheck // It was only read.
-	file, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(file, body)
-	return errors.Join(err, file.Sync(), file.Close()) // A restore hard-links the file, so it must be durable.
+	return all, nil
 }
 
 func (s *Bucket) list(ctx context.Context) (all []Info, err error) {
-	err = s.s3.List(ctx, manifestsDir, true, func(key string) error {
-		b, err := s.readManifest(ctx, strings.TrimSuffix(key, ".json"))
-		if err == nil {
+	keys, err := s.listKeys(ctx, manifestsDir, fullManifestsDir)
+	for key := range keys {
+		b, readErr := s.readManifestAt(ctx, key)
+		if readErr == nil {
 			all = append(all, b)
-		} else if errors.Is(err, objects.ErrNotFound) { // The backup was deleted during the listing.
-			return nil
+		} else if !errors.Is(readErr, objects.ErrNotFound) { // Otherwise the backup was deleted during the listing.
+			return all, readErr
 		}
-		return err
-	})
+	}
 	return all, err
 }
 
+// listKeys returns the set of keys in some directories.
+func (s *Bucket) listKeys(ctx context.Context, dirs ...string) (map[string]bool, error) {
+	keys := map[string]bool{}
+	for _, dir := range dirs {
+		err := s.s3.List(ctx, dir, true, func(name string) error {
+			keys[dir+name] = true
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// delete removes a backup. DeleteUnused removes the objects that it may share.
 func (s *Bucket) delete(ctx context.Context, b Info) error {
-	if err := s.s3.Delete(ctx, manifestKey(b.Name)); err != nil || b.UploadID == "" {
+	if err := s.s3.Delete(ctx, b.manifestKey); err != nil || b.Sets != nil || b.UploadID == "" {
 		return err
 	}
-	return s.deleteData(ctx, b.UploadID)
+	return s.deleteDir(ctx, fullDataDir+b.UploadID+"/")
 }
 
-func (s *Bucket) deleteData(ctx context.Context, id string) error {
-	_, err := s.eachObject(ctx, id, func(ctx context.Context, key, _ string) error { return s.s3.Delete(ctx, key) })
-	return err
+func (s *Bucket) deleteDir(ctx context.Context, dir string) error {
+	keys, err := s.listKeys(ctx, dir)
+	if err != nil {
+		return err
+	}
+	return inParallel(ctx, slices.Collect(maps.Keys(keys)), s.s3.Delete)
 }
 
-// eachObject calls do in parallel with the key and the relative path of each object of an upload.
-func (s *Bucket) eachObject(ctx context.Context, id string, do func(ctx context.Context, key, file string) error) (count int64, err error) {
-	group, ctx := errgroup.WithContext(ctx)
+// inParallel calls do for each item, with at most maxTransfers calls at a time, until one fails.
+func inParallel[T any](ctx context.Context, items []T, do func(context.Context, T) error) error {
+	group, running := errgroup.WithContext(ctx)
 	group.SetLimit(maxTransfers)
-	folder := dataDir + id + "/"
-	err = s.s3.List(ctx, folder, true, func(file string) error {
-		count++
-		group.Go(func() error { return do(ctx, folder+file, file) })
-		return ctx.Err()
-	})
-	return count, cmp.Or(group.Wait(), err)
+	for i := 0; i < len(items) && running.Err() == nil; i++ {
+		group.Go(func() error { return do(running, items[i]) })
+	}
+	return cmp.Or(group.Wait(), ctx.Err())
 }
 
-func (s *Bucket) readManifest(ctx context.Context, name string) (b Info, err error) {
-	text, err := s.read(ctx, manifestKey(name))
-	if json.Unmarshal(text, &b) != nil {
+// readManifest returns the manifest of the named backup, or objects.ErrNotFound.
+func (s *Bucket) readManifest(ctx context.Context, name string) (Info, error) {
+	b, err := s.readManifestAt(ctx, manifestKey(name))
+	if errors.Is(err, objects.ErrNotFound) {
+		return s.readManifestAt(ctx, fullManifestsDir+name+".json")
+	}
+	return b, err
+}
+
+func (s *Bucket) readManifestAt(ctx context.Context, key string) (b Info, err error) {
+	text, err := s.read(ctx, key)
+	if json.Unmarshal(text, &b) != nil || strings.HasPrefix(key, manifestsDir) != (len(b.Sets) > 0) {
 		b = Info{Damaged: true}
 	}
+	b.manifestKey = key
+	_, file, _ := strings.Cut(key, "/")
+	name := strings.TrimSuffix(file, ".json")
 	return b.foundAs(name, S3Prefix+name), err
 }
 

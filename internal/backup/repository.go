@@ -42,6 +42,7 @@ func (r Repository) List(ctx context.Context) ([]Info, error) {
 }
 
 // Delete removes a backup that List returned. An interrupted deletion leaves an unfinished backup.
+// Call Bucket.DeleteUnused afterward to free the space in a bucket.
 func (r Repository) Delete(ctx context.Context, b Info) error {
 	if strings.HasPrefix(b.Location, S3Prefix) {
 		return r.Bucket.delete(ctx, b)

@@ -2,15 +2,12 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"text/tabwriter"
 	"time"
 
@@ -20,7 +17,6 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
 	"kith/internal/config"
-	"kith/storage/keyfile"
 )
 
 // BackupsCmd groups the backup commands.
@@ -112,7 +108,8 @@ func (BackupListCmd) Help() string {
 
   kith backup list --config kith.toml
 
-Pass the first column to kith verify or kith restore. STORE distinguishes servers that share a destination.`
+Pass the first column to kith verify or kith restore. UPLOADED is the part of a backup in S3 that no earlier
+backup had. SETS lists its replica sets. STORE distinguishes servers that share a destination.`
 }
 
 // Run implements `kith backup list`.
@@ -135,7 +132,7 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "BACKUP\tTIME (UTC)\tSIZE\tSTORE\tNOTE")
+	fmt.Fprintln(table, "BACKUP\tTIME (UTC)\tSIZE\tUPLOADED\tSETS\tSTORE\tNOTE")
 	for _, b := range all {
 		note := ""
 		switch {
@@ -146,10 +143,24 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 		case b.Named:
 			note = "never expires"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%.8s\t%s\n", printable(b.Location), b.At.Format(time.DateTime),
-			humanize.IBytes(uint64(b.Bytes)), printable(b.Store), note)
+		uploaded, sets := describeSets(b.Sets)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%.8s\t%s\n", printable(b.Location), b.At.Format(time.DateTime),
+			humanize.IBytes(uint64(b.Bytes)), uploaded, sets, printable(b.Store), note)
 	}
 	return table.Flush()
+}
+
+// describeSets returns the size of an incremental backup's new files, and the IDs of its replica sets.
+func describeSets(all []backup.Set) (uploaded, ids string) {
+	if all == nil {
+		return "-", "-"
+	}
+	var bytes int64
+	for _, set := range all {
+		bytes += set.Uploaded
+		ids += fmt.Sprint(",", set.Shards.First)
+	}
+	return humanize.IBytes(uint64(bytes)), ids[1:]
 }
 
 // BackupDeleteCmd deletes a backup.
@@ -187,8 +198,10 @@ func (c *BackupDeleteCmd) Execute(out io.Writer) error {
 	if err := repo.Delete(context.Background(), all[0]); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(out, "deleted", all[0].Location)
-	return err
+	if _, err := fmt.Fprintln(out, "deleted", all[0].Location); err != nil || repo.Bucket == nil {
+		return err
+	}
+	return repo.Bucket.DeleteUnused(context.Background(), time.Now())
 }
 
 func (f StoreFlags) backups(dataDir string) (backup.Repository, error) {
@@ -197,34 +210,4 @@ func (f StoreFlags) backups(dataDir string) (backup.Repository, error) {
 		return backup.Repository{}, err
 	}
 	return cfg.Backups()
-}
-
-// withDownload downloads the backup at location ("s3:NAME") into scratch and calls use with the backup's
-// directory. It deletes scratch before and after. If partial is set, it accepts an incomplete backup.
-func (f StoreFlags) withDownload(location, scratch string, partial bool, use func(dir string) error) (err error) {
-	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-	repo, err := f.backups("")
-	if err != nil {
-		return err
-	}
-	name := strings.TrimPrefix(location, backup.S3Prefix)
-	if repo.Bucket == nil || strings.Contains(name, "/") {
-		return usage("to use an S3 backup, specify s3:NAME and a --config file with a [backup.s3] section")
-	}
-	if err := errors.Join(os.RemoveAll(scratch), keyfile.MakeFolder(scratch)); err != nil {
-		return err
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	dir, err := repo.Bucket.Download(ctx, name, scratch)
-	stop()
-	if errors.Is(err, backup.ErrIncomplete) {
-		if partial {
-			return use(dir)
-		}
-		err = fmt.Errorf("%w; use another backup, or kith restore --salvage", err)
-	}
-	if err != nil {
-		return fmt.Errorf("download %s: %w", location, err)
-	}
-	return use(dir)
 }

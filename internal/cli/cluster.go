@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"kith/actors/cluster"
+	"kith/actors/entity"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/server"
@@ -221,18 +222,19 @@ func printComparison(out io.Writer, found cluster.ComparisonResult) (err error) 
 	return err
 }
 
-// ClusterRecoverCmd turns a stopped node into a single-node cluster after quorum is permanently lost.
+// ClusterRecoverCmd makes a stopped node the only node of its replica set after quorum is permanently lost.
 type ClusterRecoverCmd struct {
 	config.Flags
 
-	Yes bool `help:"Skip the confirmation prompt."`
+	Yes            bool `help:"Skip the confirmation prompt."`
+	AcceptDataLoss bool `help:"Recover one of several replica sets even if this node lacks writes that the other sets have seen."`
 }
 
 // Help returns the detailed help for `kith cluster recover`.
 func (ClusterRecoverCmd) Help() string {
 	return "Examples:\n\n  kith cluster recover -c kith.toml\n\n" +
-		"Stop the node first. This command turns it into a single-node cluster with the data it currently holds. You " +
-		"can then start it and invite new nodes. The command fails if the other nodes still have a quorum."
+		"Stop the node first. This command makes it the only node of its replica set, with the data it currently holds. " +
+		"Other replica sets keep running. You can then start it and invite new nodes. The command fails if the other nodes still have a quorum."
 }
 
 // Run implements `kith cluster recover`.
@@ -245,13 +247,20 @@ func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 		return err
 	}
 	err = server.Recover(cfg, server.NewLog(cfg.Log), func(r cluster.Recovery) error {
-		fmt.Fprintf(out, "%s will become a single-node cluster, permanently separated from %s.\n", r.Name, cmp.Or(strings.Join(r.Lost, ", "), "its cluster"))
+		role := "a single-node cluster"
+		if r.Shards != entity.AllShards {
+			role = fmt.Sprint("the only node of replica set ", r.Shards.First)
+			if err := c.checkDataLoss(r); err != nil {
+				return err
+			}
+		}
+		fmt.Fprintf(out, "%s will become %s, permanently separated from %s.\n", r.Name, role, cmp.Or(strings.Join(r.Lost, ", "), "its cluster"))
 		if !r.HasLog {
 			fmt.Fprintln(out, "The Raft log is unreadable, so only the data in the store will be kept.")
 		}
 		fmt.Fprintln(out, "Messages and files that were not replicated to this node will be lost.\n"+
 			"This usually affects the last second, or the whole time that this node was disconnected.\n"+
-			"Erasures, deletions and sign-outs from that period will be undone, and you must repeat them.\nClients resync automatically.\n"+
+			"Erasures, deletions and sign-outs from that period can be undone, and you must repeat them.\nClients resync automatically.\n"+
 			"Never restart the other nodes with their old data directories: they could form a second cluster.")
 		if c.Yes {
 			return nil
@@ -266,4 +275,19 @@ func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 		_, err = fmt.Fprintln(out, "Recovered. Start this node with kith serve, and then invite new ones.")
 	}
 	return err
+}
+
+// checkDataLoss returns an error unless the other replica sets confirm that the node is up to date, or the operator accepts the loss.
+func (c *ClusterRecoverCmd) checkDataLoss(r cluster.Recovery) error {
+	switch {
+	case c.AcceptDataLoss:
+		return nil
+	case !r.Checked:
+		return errors.New("no node of another replica set is reachable, so it is unknown whether this node is up to date; " +
+			"start the other sets, or pass --accept-data-loss")
+	case r.Missing > 0:
+		return fmt.Errorf("this node lacks at least %s that other replica sets have seen; if another node of its set has survived, "+
+			"recover that one, and otherwise pass --accept-data-loss", plural(r.Missing, "commit"))
+	}
+	return nil
 }

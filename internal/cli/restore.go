@@ -35,6 +35,8 @@ type RestoreCmd struct {
 	Src  string `arg:"" help:"Backup directory, s3:NAME, or a stopped server's data directory or store."`
 	Dest string `arg:"" help:"Data directory to restore into. It must not contain a store."`
 
+	ReplicaSet *uint16 `placeholder:"ID" help:"Restore only this replica set of a backup in S3. Default: merge all sets into a single server."`
+
 	FilesDir  string `placeholder:"DIR" help:"Directory to restore uploaded files into (files.dir). Default: DEST/files."`
 	FilesFrom string `placeholder:"DIR" help:"Directory containing the stopped server's uploaded files (files.dir). Default: SRC/files."`
 
@@ -47,6 +49,8 @@ type RestoreCmd struct {
 	JSON     bool `name:"json" help:"Print the result as one line of JSON."`
 
 	Rehearsal bool `help:"Create an isolated test copy that sends no notifications and does not modify production data."`
+
+	shards entity.ShardRange // of the source; set by verify
 }
 
 // Help returns the detailed help for `kith restore`.
@@ -56,6 +60,7 @@ func (RestoreCmd) Help() string {
   kith restore /backups/2026-03-01 /var/lib/kith --key-file saved.key
   kith serve --data-dir /var/lib/kith
   kith restore s3:2026-03-01-030000 /var/lib/kith --config kith.toml
+  kith restore s3:2026-03-01-030000 /var/lib/kith --config kith.toml --replica-set 32
   kith restore --files-dir /srv/files /backups/2026-03-01 /var/lib/kith
   kith restore --rehearsal /backups/2026-03-01 /tmp/try
   kith restore --salvage ./data ./saved
@@ -102,6 +107,9 @@ func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	if c.Rehearsal && c.FilesDir != "" {
 		return usage("--rehearsal always restores files into DEST, so it cannot be used with --files-dir")
 	}
+	if c.ReplicaSet != nil && (c.Rehearsal || c.Salvage || !strings.HasPrefix(c.Src, backup.S3Prefix)) {
+		return usage("--replica-set needs a backup in S3, and cannot be used with --rehearsal or --salvage")
+	}
 	if !strings.HasPrefix(c.Src, backup.S3Prefix) {
 		return c.restore(c.Src, out, terminal)
 	}
@@ -112,7 +120,8 @@ func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 		defer os.Remove(c.Dest) //nolint:errcheck // It succeeds only if the restore was refused, which leaves Dest empty.
 	}
 	scratch := filepath.Join(c.Dest, keyfile.TempPrefix+"download") // On the same disk, so that files can be hard-linked.
-	return c.withDownload(c.Src, scratch, c.NoVerify || c.Salvage, func(dir string) error { return c.restore(dir, out, terminal) })
+	d := download{StoreFlags: c.StoreFlags, UnlockFlags: c.UnlockFlags, location: c.Src, set: c.ReplicaSet, partial: c.NoVerify || c.Salvage, dest: c.Dest}
+	return d.run(scratch, func(dir string) error { return c.restore(dir, out, terminal) })
 }
 
 // restore restores from src, which is Src or its downloaded copy.
@@ -122,6 +131,9 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 		return err
 	}
 	if err := c.markRehearsal(); err != nil {
+		return err
+	}
+	if err := c.markReplicaSet(src); err != nil {
 		return err
 	}
 	// Restore the erasure list first. Without it, the store would serve erased users' data.
@@ -158,6 +170,9 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if c.Rehearsal {
 		note = datadir.RehearsalNote
 	}
+	if c.shards != entity.AllShards {
+		note = replicaSetNote + "\n\n" + note
+	}
 	_, err = fmt.Fprintf(out, "restored the store (%s)%s\n\n%s\n", humanize.IBytes(uint64(done.Bytes)), c.howToStart(objects), note)
 	return err
 }
@@ -192,6 +207,19 @@ func (c *RestoreCmd) markRehearsal() error {
 	return nil
 }
 
+// markReplicaSet tells the server at its first start that Dest has one of several replica sets.
+func (c *RestoreCmd) markReplicaSet(src string) error {
+	marker := filepath.Join(c.Dest, datadir.RestoredSetFile)
+	if c.shards == entity.AllShards {
+		return os.RemoveAll(marker) // It may be left from an interrupted restore.
+	}
+	manifest, err := backup.ReadManifest(src)
+	if err != nil {
+		return err
+	}
+	return keyfile.Replace(marker, []byte(manifest.UploadID))
+}
+
 // howToStart returns the end of the summary line: the restored file count and the command that starts the
 // server.
 func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
@@ -208,14 +236,24 @@ func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
 	return text
 }
 
+const replicaSetNote = `Start the node of set 0 first, with cluster.listen but without cluster.join. For each other set, run kith cluster
+invite on that node, and set cluster.join to the invitation. The nodes serve clients once all sets have joined.`
+
 // rollbackWarning warns about the security-relevant changes that a restore rolls back.
 const rollbackWarning = `A restore rolls back all changes made after the backup, except erasures. Signed-out devices are signed in again,
 old passwords and revoked server keys work again, and newer account deletion requests are lost.
 Notify your users and review kith key list.`
 
 func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
-	if err := requireRestorable(from.Location); err != nil || c.NoVerify || c.Salvage {
+	var err error
+	c.shards, err = readShards(from.Location)
+	switch {
+	case err != nil:
 		return err
+	case c.shards != entity.AllShards && c.ReplicaSet == nil:
+		return fmt.Errorf("%s belongs to one of several replica sets, and has only shards %s; restore a backup, which has all shards", from.Dir, c.shards)
+	case c.NoVerify || c.Salvage:
+		return nil
 	}
 	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
 	if err != nil || report.OK {
@@ -229,20 +267,18 @@ func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
 		plural(report.Counts.Problems, "problem"), report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
 }
 
-// requireRestorable returns an error if the store is in use, needs a key that its keyring lacks, or has only some
-// shards. It ignores damage.
-func requireRestorable(store storage.Location) error {
+// readShards returns the shards of a store. It fails if the store is in use, or needs a key that its keyring lacks.
+// It ignores damage.
+func readShards(store storage.Location) (entity.ShardRange, error) {
 	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, Salvage: func(string, error) {}, Logger: slog.New(slog.DiscardHandler)})
 	switch {
 	case err == nil:
-		if shards, _ := cluster.StoredShards(db); shards != entity.AllShards { // Damage yields all shards.
-			err = fmt.Errorf("%s belongs to one of several replica sets, and has only shards %s; restore a backup, which has all shards", store.Dir, shards)
-		}
-		return errors.Join(err, db.Close())
+		shards, _ := cluster.StoredShards(db) // Damage yields all shards.
+		return shards, db.Close()
 	case errors.Is(err, keyring.ErrUnknownKey), errors.Is(err, storage.ErrInUse):
-		return err
+		return entity.AllShards, err
 	}
-	return nil
+	return entity.AllShards, nil
 }
 
 // restoreErased copies the erasure list into the new data directory.

@@ -32,6 +32,8 @@ type VerifyCmd struct {
 	Dir  string `arg:"" optional:"" help:"Store, data directory, backup directory or s3:NAME. Default: the configured data directory."`
 	Most int    `default:"100" placeholder:"N" help:"Print at most N problems. The rest are only counted."`
 	JSON bool   `name:"json" help:"Print the problems and counts as one line of JSON."`
+
+	ReplicaSet *uint16 `placeholder:"ID" help:"Check only one replica set of a backup in S3."`
 }
 
 // Help returns the detailed help for `kith verify`.
@@ -84,7 +86,8 @@ func (c *VerifyCmd) Execute(out, terminal io.Writer) error {
 	}
 	if strings.HasPrefix(c.Dir, backup.S3Prefix) {
 		return inTempDir(func(scratch string) error {
-			return c.withDownload(c.Dir, filepath.Join(scratch, "download"), false, func(dir string) error { return c.report(cfg, dir, c.Dir, out, terminal) })
+			d := download{StoreFlags: c.StoreFlags, UnlockFlags: c.UnlockFlags, location: c.Dir, set: c.ReplicaSet}
+			return d.run(filepath.Join(scratch, "download"), func(dir string) error { return c.report(cfg, dir, c.Dir, out, terminal) })
 		})
 	}
 	dir, err := storeDir(cmp.Or(c.Dir, cfg.DataDir))
@@ -124,7 +127,7 @@ func (c *VerifyCmd) report(cfg config.Config, dir, name string, out, terminal io
 				"on the running server.\n"
 		}
 		if report.Shards != entity.AllShards.String() {
-			note += "This store has only shards " + report.Shards + ". To check all replica sets together, verify a backup.\n"
+			note += "This store has only shards " + report.Shards + ". To check all replica sets together, verify a whole backup.\n"
 		}
 		all := report.Counts
 		_, err = fmt.Fprintf(out, "%s%s: %s, %s, %s, %s, %s pending, %s; problems: %d\n", note, name,

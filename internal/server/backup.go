@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode"
 
+	"kith/actors/entity"
 	feature "kith/actors/feature/messaging/files"
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
@@ -89,7 +90,7 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 	if err := n.Host.CatchUp(); err != nil { // Back up anyway: this may be the last surviving node.
 		n.Log.Warn("no leader; the backup may be missing writes acknowledged by other nodes")
 	}
-	location, copied, err = n.writeBackup(ctx, b)
+	location, copied, err = n.writeBackup(ctx, b, existing)
 	n.Erasures.recheckBucket.Store(true)
 	if err = n.recordBackupResult(errors.Join(err, n.Erasures.update(), n.damage())); err != nil {
 		return "", copied, err
@@ -117,17 +118,61 @@ func (n *Node) recordBackupResult(err error) error {
 	return err
 }
 
-// writeBackup builds a backup in a temporary directory, then renames or uploads it.
-func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string, copied httpapi.BackupFiles, err error) {
+// writeBackup writes a backup to the bucket if there is one, and otherwise to the backup directory.
+func (n *Node) writeBackup(ctx context.Context, b backup.Info, existing []backup.Info) (location string, copied httpapi.BackupFiles, err error) {
+	bucket := n.backups.Bucket
+	if bucket == nil {
+		location = filepath.Join(n.BackupDir, b.Name)
+		copied, err = n.stageBackup(ctx, &b, func(temp string) error {
+			return errors.Join(os.Rename(temp, location), keyfile.SyncFolder(n.BackupDir))
+		})
+		return location, copied, err
+	}
+	began := time.Now()
+	u, err := bucket.Begin(ctx, b, existing)
+	sets := make([]backup.Set, 1)
+	switch {
+	case err != nil:
+	case n.Host.Sharded():
+		copied.InS3 = true
+		u.Backup.FilesInS3 = true
+		sets, err = n.uploadAllSets(ctx, u)
+	default:
+		n.flushForBackup(ctx)
+		copied, err = n.stageBackup(ctx, &u.Backup, func(temp string) (err error) {
+			sets[0], err = bucket.UploadSet(ctx, u, n.Host.Name(), entity.AllShards, temp)
+			return err
+		})
+	}
+	if err == nil {
+		u.Backup.TookMs = time.Since(began).Milliseconds()
+		err = bucket.Finish(ctx, u, sets)
+	}
+	if err != nil {
+		bucket.Abort(u)
+	}
+	return backup.S3Prefix + b.Name, copied, err
+}
+
+// flushForBackup moves the recent rows from the WAL to SSTables, which later backups can reuse. A flush needs
+// space, and could stall a damaged store, so it is skipped in those cases.
+func (n *Node) flushForBackup(ctx context.Context) {
+	if !n.DB.Low() && n.damage() == nil {
+		_ = n.DB.Flush(ctx) // The checkpoint includes the WAL.
+	}
+}
+
+// stageBackup builds a backup of all shards in a temporary directory, completes b, and calls publish.
+func (n *Node) stageBackup(ctx context.Context, b *backup.Info, publish func(temp string) error) (copied httpapi.BackupFiles, err error) {
 	if err := keyfile.MakeFolder(n.BackupDir); err != nil {
-		return "", copied, fmt.Errorf("create the backup directory: %w", err)
+		return copied, fmt.Errorf("create the backup directory: %w", err)
 	}
 	if err := n.dropUnfinished(); err != nil {
-		return "", copied, err
+		return copied, err
 	}
 	folder, err := os.Open(n.BackupDir)
 	if err != nil {
-		return "", copied, err
+		return copied, err
 	}
 	defer folder.Close()                                 //nolint:errcheck // It was only locked.
 	_ = syscall.Flock(int(folder.Fd()), syscall.LOCK_SH) // Best effort: some file systems do not support locks.
@@ -136,26 +181,22 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	temp := filepath.Join(n.BackupDir, b.Name+"."+rand.Text()+backup.UnfinishedSuffix)
 	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
 	if err := n.requireBackupSpace(n.checkpointBytes(temp)); err != nil {
-		return "", copied, err
+		return copied, err
 	}
 	if copied, err = n.copyAll(ctx, temp); err != nil {
-		return "", copied, err
+		return copied, err
 	}
 	if err := n.backUpKeys(temp); err != nil {
-		return "", copied, err
+		return copied, err
 	}
 	b.Damaged = n.damage() != nil
 	b.LostFiles = copied.Lost
 	b.FilesInS3 = copied.InS3
 	b.TookMs = time.Since(began).Milliseconds()
 	if err := b.WriteManifest(temp); err != nil {
-		return "", copied, err
+		return copied, err
 	}
-	if bucket := n.backups.Bucket; bucket != nil {
-		return backup.S3Prefix + b.Name, copied, bucket.Upload(ctx, temp, b)
-	}
-	location = filepath.Join(n.BackupDir, b.Name)
-	return location, copied, errors.Join(os.Rename(temp, location), keyfile.SyncFolder(n.BackupDir))
+	return copied, publish(temp)
 }
 
 // backUpKeys adds the key fingerprints to a backup, and to an encrypted one also the keyring and the signing keys.
@@ -225,7 +266,7 @@ func (n *Node) dropUnfinished() error {
 // dropUnfinishedAtStart calls dropUnfinished but only logs errors, because the backup directory is often
 // read-only during disaster recovery.
 func (n *Node) dropUnfinishedAtStart() {
-	if err := n.dropUnfinished(); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := errors.Join(os.RemoveAll(n.setBackupDir()), n.dropUnfinished()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		n.Log.Warn("failed to delete unfinished backups", "error", err)
 	}
 }

@@ -41,6 +41,9 @@ type backupState struct {
 	running  sync.Mutex                    // held while a backup is in progress
 	failedAt atomic.Pointer[time.Time]     // nil unless the last attempt failed
 	listed   atomic.Pointer[[]backup.Info] // the last listing, newest first
+
+	sets   setBackupRPCs
+	setJob atomic.Pointer[setBackupJob] // nil unless this node is backing up its replica set
 }
 
 func (n *Node) openBackups() (err error) {
@@ -90,8 +93,11 @@ func (n *Node) scheduledBackup(ctx context.Context) error {
 	return err
 }
 
+// runsBackupSchedule reports whether this node leads the first replica set, which starts the backups of all sets.
+func (n *Node) runsBackupSchedule() bool { return n.Host.Leading() != nil && n.Host.Owned().Has(0) }
+
 func (n *Node) isBackupDue() bool {
-	if n.backups.schedule == nil || n.Host.Leading() == nil || !n.Host.Owned().Has(0) { // The first set backs up all sets.
+	if n.backups.schedule == nil || !n.runsBackupSchedule() {
 		return false
 	}
 	return n.lastBackup().IsZero() || n.backupOverdue() > 0
@@ -155,8 +161,8 @@ func (n *Node) applyRetention(ctx context.Context) {
 	if err == nil && len(expired) > 0 {
 		_, err = n.listBackups(ctx)
 	}
-	if bucket := n.backups.Bucket; err == nil && bucket != nil {
-		err = bucket.DeleteAbandoned(ctx, now)
+	if bucket := n.backups.Bucket; err == nil && bucket != nil && (len(expired) > 0 || n.runsBackupSchedule()) {
+		err = bucket.DeleteUnused(ctx, now)
 	}
 	if err != nil && ctx.Err() == nil {
 		n.Log.Error("cannot delete expired backups", "error", err)

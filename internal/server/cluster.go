@@ -10,6 +10,8 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -23,6 +25,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
+	"kith/internal/datadir"
 	"kith/internal/monitor"
 	"kith/internal/service/files"
 	"kith/storage"
@@ -34,6 +37,9 @@ import (
 func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
 	if err := cfg.UnlockOrCreate(ctx); err != nil {
+		return err
+	}
+	if err := prepareRestoredSet(ctx, cfg, log); err != nil {
 		return err
 	}
 	return cluster.Prepare(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), log)
@@ -62,6 +68,8 @@ func (n *Node) openCluster() error {
 	}, n.registry, n.Log)
 	n.tail = cluster.AtEachLeader(n.Host, "tail", n.tailAtLeader)
 	n.registerCallbackRPCs()
+	n.registerRollbackRPCs()
+	n.registerBackupRPCs()
 	return nil
 }
 
@@ -296,7 +304,7 @@ type localSubmitter struct{ *cluster.Node }
 // Submit implements invoke.Submitter.
 func (s localSubmitter) Submit(c *entity.Call, done func(entity.Result)) { s.SubmitLocal(c, done) }
 
-// Recover turns a stopped node into a single-node cluster. It calls agree first, and changes nothing if
+// Recover makes a stopped node the only member of its replica set. It calls agree first, and changes nothing if
 // agree returns an error.
 func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
 	keepFilesPrivate()
@@ -310,5 +318,11 @@ func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) e
 	if err != nil {
 		return err
 	}
-	return errors.Join(cluster.Recover(context.Background(), cfg.Cluster, cfg.ClusterFolders(), db, log, agree), db.Close())
+	err = cluster.Recover(context.Background(), cfg.Cluster, cfg.ClusterFolders(), db, log, func(r cluster.Recovery) error {
+		if err := agree(r); err != nil {
+			return err
+		}
+		return os.RemoveAll(filepath.Join(cfg.DataDir, datadir.RestoredFile)) // The next start counts as a restore.
+	})
+	return errors.Join(err, db.Close())
 }

@@ -261,8 +261,7 @@ func (l *erasureList) report(err error) error {
 }
 
 // reapplyErasures deletes listed tenants and users that still exist because the store was restored from an
-// earlier state, and waits until the users' data is gone. Cluster members skip this step, because their
-// stores are never rolled back.
+// earlier state, and waits until the users' data is gone. Cluster members use finishRollback instead.
 func (n *Node) reapplyErasures() error {
 	defer n.Erasures.applied.Store(true)
 	n.Erasures.recheckBucket.Store(true)
@@ -270,12 +269,18 @@ func (n *Node) reapplyErasures() error {
 	if list.unread != nil || n.Host.Clustered() { // Write errors are only logged, so that the server can start on a full disk.
 		return list.unread
 	}
-	if err := n.reapplyTenantDeletions(list.people); err != nil {
+	return n.reapply(list.people, n.Host.Leading().Settled, finishFor)
+}
+
+// reapply erases the listed tenants and users again, and waits until settled returns true. If all erasures
+// had already begun, it waits at most for timeout.
+func (n *Node) reapply(list []datadir.Erasure, settled func() bool, timeout time.Duration) error {
+	if err := n.reapplyTenantDeletions(list); err != nil {
 		return err
 	}
 	store := n.Erasures.store()
 	begun := 0
-	for _, e := range list.people {
+	for _, e := range list {
 		tenant, ok := e.StoredTenant()
 		if !ok {
 			tenant, ok = n.Host.Tenant(e.Tenant)
@@ -299,13 +304,13 @@ func (n *Node) reapplyErasures() error {
 		}
 	}
 	if begun == 0 {
-		for since := time.Now(); len(list.people) > 0 && !n.Host.Leading().Settled() && time.Since(since) < finishFor; {
+		for since := time.Now(); len(list) > 0 && !settled() && time.Since(since) < timeout; {
 			time.Sleep(settleEvery)
 		}
 		return nil
 	}
 	n.Log.Info("reapplying erasures to the restored store before serving", "users", begun)
-	waitUntilIdle(n.Host.Leading().Settled, settleFor, n.Log)
+	waitUntilIdle(settled, settleFor, n.Log)
 	return nil
 }
 

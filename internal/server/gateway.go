@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"os/signal"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -25,11 +26,12 @@ import (
 	"kith/gateway/session"
 	"kith/gateway/socket"
 	"kith/internal/config"
+	"kith/internal/datadir"
 	"kith/internal/service/metering"
 	"kith/internal/tracing"
 )
 
-// A Gateway holds client connections on behalf of a cluster. It stores nothing: its tenants and their token
+// A Gateway holds client connections on behalf of a cluster. It stores no user data: its tenants and their token
 // keys come from the nodes, which also answer its HTTP requests. NewGateway and Start set its fields.
 type Gateway struct {
 	Config       config.Config
@@ -80,6 +82,7 @@ func (g *Gateway) openSessions() error {
 	}
 	g.Cluster, err = cluster.NewGateway(cluster.GatewayConfig{
 		Settings: g.Config.Cluster, Version: Version, Registry: registry, Sessions: g.hub, Log: g.Log, UpdateTenants: g.updateTenants, Policy: g.Tenants.Policy,
+		NodesFile: filepath.Join(g.Config.DataDir, datadir.NodesFile),
 		Describe: func() cluster.NodeInfo {
 			return cluster.NodeInfo{Connections: g.hub.Sessions(), Capacity: g.Config.MaxConnections}
 		},

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -17,7 +18,7 @@ const FilesCheck = "files"
 func (n *Node) readinessChecks() []httpapi.Check {
 	return append([]httpapi.Check{
 		{Name: "serving", Ready: n.checkRunning},
-		{Name: "cluster", Ready: n.Host.Ready},
+		{Name: "cluster", Ready: func() error { return cmp.Or(n.checkRestored(), n.Host.Ready()) }},
 		{Name: "disk", Ready: func() error {
 			if n.DB.Low() {
 				return errors.New("the disk is nearly full, so writes are rejected")

@@ -222,6 +222,9 @@ func (n *Node) openOperator() error {
 }
 
 func (n *Node) listenOperator() (err error) {
+	if n.InternalPort != nil { // See awaitRestoredSets.
+		return nil
+	}
 	if n.InternalPort, err = net.Listen("tcp", n.Config.Listen.Internal); err != nil {
 		return fmt.Errorf("open listen.internal: %w", err)
 	}

@@ -139,6 +139,7 @@ type Node struct {
 	peerConnected chan struct{}                   // wakes syncWithPeers
 	monitor       atomic.Pointer[monitor.Monitor] // nil until the console opens
 	settingsHash  string
+	rollback      rollbackRPCs
 	tail          func(leaderTailRequest) ([]setTail, error)
 
 	Draining   chan struct{}  // closed when shutdown starts

@@ -64,7 +64,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.tracingService(),
 		{Stop: infallible(n.outbound.Close)},
 		n.webhookService(),
-		{Open: n.openBackups, Run: n.runBackups},
+		{Open: n.openBackups, Run: n.runBackups, Stop: infallible(n.stopSetBackup)},
 		{Consumers: n.auditConsumers},
 		n.fileService(),
 		n.holdService(),
@@ -102,7 +102,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Open: n.openClients},
 		{Open: n.openOperator, Start: n.listenOperator, Run: n.runMonitor, Stop: n.stopOperator, StopAt: stopOperator},
 		{Start: n.listenClients, Stop: n.stopClients, StopAt: stopClients},
-		{Open: n.reapplyErasures},
+		{Open: n.reapplyErasures, Run: n.finishRollback},
 		{Open: n.resume},
 		{Reload: n.reloadLog},
 	}
@@ -133,6 +133,9 @@ func (n *Node) openServices() error {
 func (n *Node) Start() error {
 	n.recordTenants()
 	n.logWarnings(n.Config)
+	if err := n.awaitRestoredSets(); err != nil {
+		return err
+	}
 	for _, s := range n.services {
 		if s.Start == nil {
 			continue

@@ -92,11 +92,7 @@ func TestBackup_RefusesToFillDisk(t *testing.T) {
 func TestBackup_RestoresFromS3OnNewMachine(t *testing.T) {
 	t.Parallel()
 	bucket := objectstest.NewServer(t)
-	c := bucket.Config
-	flags := cli.StoreFlags{Set: []string{
-		"data_dir=" + t.TempDir(), "backup.keep=1", "backup.s3.url=" + c.URL, "backup.s3.bucket=" + c.Bucket, "backup.s3.prefix=chat",
-		"backup.s3.access_key=" + c.AccessKey, "backup.s3.secret_key_file=" + c.SecretKeyFile,
-	}}
+	flags := cli.StoreFlags{Set: append(backupBucketSettings(bucket), "data_dir="+t.TempDir(), "backup.keep=1")}
 	bucket.Stop()
 	s := startServer(t, t.TempDir(), flags.Set...)
 	s.awaitListNotice(t, true)

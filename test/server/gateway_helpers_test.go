@@ -39,7 +39,12 @@ func (s *testServer) inviteGateways(t *testing.T) (i httpapi.Invitation) {
 // startGateway starts a gateway as `kith gateway` does. Its data directory does not exist.
 func (s *testServer) startGateway(t *testing.T, name string, i httpapi.Invitation, set ...string) *testGateway {
 	t.Helper()
-	cfg := servertest.Config(t, filepath.Join(t.TempDir(), "unused"), append(set, "cluster.name="+name, "cluster.join="+i.Join)...)
+	return s.startGatewayIn(t, filepath.Join(t.TempDir(), "unused"), name, i, set...)
+}
+
+func (s *testServer) startGatewayIn(t *testing.T, dir, name string, i httpapi.Invitation, set ...string) *testGateway {
+	t.Helper()
+	cfg := servertest.Config(t, dir, append(set, "cluster.name="+name, "cluster.join="+i.Join)...)
 	started, err := server.NewGateway(cfg, slog.New(slog.DiscardHandler))
 	must(t, err)
 	g := &testGateway{started, s}

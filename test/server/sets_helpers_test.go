@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/internal/server/servertest"
 )
 
@@ -53,4 +54,17 @@ func (s *testServer) userIn(t *testing.T, set uint16, prefix string) string {
 			return user
 		}
 	}
+}
+
+// awaitOutage waits until the node treats another replica set as unavailable.
+func (s *testServer) awaitOutage(t *testing.T, set uint16) {
+	t.Helper()
+	servertest.Eventually(t, "the set is unavailable", func() bool { return !s.Host.OtherSets.Available(set) })
+}
+
+func (l *tcpDevice) sync(t *testing.T, token string) *pb.SyncResponse {
+	t.Helper()
+	var synced pb.SyncResponse
+	must(t, l.Call(t.Context(), "Dialogs.Sync", &pb.SyncRequest{Token: token}, &synced))
+	return &synced
 }

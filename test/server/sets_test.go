@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -16,8 +17,9 @@ import (
 	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/client"
 	"kith/internal/cli"
-	"kith/internal/server"
+	"kith/internal/datadir"
 	"kith/internal/server/servertest"
 )
 
@@ -132,8 +134,6 @@ func TestSplit_RejectsBadRequests(t *testing.T) {
 	}
 	_, err := tryStartNode(t, t.TempDir(), "b", a.invite(t)...)
 	servertest.WantError(t, "a name of another set", err, "b is in replica set 32")
-	b.Close(t)
-	servertest.WantError(t, "recover", server.Recover(b.Config, b.Log, func(cluster.Recovery) error { return nil }), "restore the whole cluster")
 }
 
 func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
@@ -156,12 +156,67 @@ func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
 	bobPhone.wantNumbered(t, a, stop())
 	danLaptop := g.connect(t, dan, "laptop") // One of his chats is unavailable.
 	must(t, danLaptop.Call(t.Context(), "Devices.List", &pb.ListDevicesRequest{}, &pb.ListDevicesResponse{}))
-	err := danPhone.Call(t.Context(), "Dialogs.List", &pb.ListDialogsRequest{}, &pb.ListDialogsResponse{})
-	servertest.WantError(t, "a list that needs the other set", err, "overloaded")
+	a.awaitOutage(t, 32)
+	if synced := annPhone.sync(t, ""); synced.Partial || len(synced.Dialogs) != 1 {
+		t.Errorf("a sync that needs only the running set = %v, want its chat", synced)
+	}
+	var list pb.ListDialogsResponse
+	must(t, danPhone.Call(t.Context(), "Dialogs.List", &pb.ListDialogsRequest{People: true}, &list))
+	partial := danPhone.sync(t, "")
+	if !list.Partial || !partial.Partial {
+		t.Errorf("the list is %v and the sync is %v, want both to be partial", &list, partial)
+	}
 
 	b.restart(t).awaitReady(t).SendText(t, cat, remoteID, "0")
 	danPhone.wantNumbered(t, a, 1)
 	danLaptop.wantNumbered(t, a, 1)
+	servertest.Eventually(t, "a sync returns the missing chat", func() bool {
+		synced := danPhone.sync(t, partial.Token)
+		return !synced.Partial && len(synced.Dialogs) == 1
+	})
+}
+
+// A device receives two messages from one process, and reconnects to another while their set is down.
+func TestSets_PositionsOutlastAnOutage(t *testing.T) {
+	t.Parallel()
+	a, b := startTwoSets(t)
+	remoteID, cat, dan := a.openDirectIn(t, 32, 32, 0)
+	b.AwaitSettled()
+	phone := b.connect(t, dan, "phone")
+	b.SendText(t, cat, remoteID, "0")
+	phone.wantNumbered(t, a, 1)
+	known := phone.Positions()
+	phone.Close()
+	b.SendText(t, cat, remoteID, "missed")
+	b.Close(t)
+	a.awaitOutage(t, 32)
+
+	phone = dialDevice(t, a.Socket, a.DeviceToken(t, dan, "phone", time.Hour), known)
+	b.restart(t).awaitReady(t).SendText(t, cat, remoteID, "new")
+	for _, want := range []string{"missed", "new"} {
+		if got := nextEvent[pb.MessageSent](t, a, phone.events).GetContent().GetText().GetText(); got != want {
+			t.Fatalf("the device received %q, want %q", got, want)
+		}
+	}
+}
+
+func TestSets_GatewayStartsWhileFirstSetIsDown(t *testing.T) {
+	t.Parallel()
+	a, b := startTwoSets(t)
+	invitation := a.inviteGateways(t) // It has only the address of a.
+	id, ann, bob := a.openDirectIn(t, 32, 32, 32)
+	dir := t.TempDir()
+	g := b.startGatewayIn(t, dir, "g", invitation)
+	servertest.Eventually(t, "the gateway has saved the nodes", func() bool { return slices.Contains(filesIn(dir), filepath.Join(dir, datadir.NodesFile)) })
+	g.close(t)
+	a.Close(t)
+
+	g = b.startGatewayIn(t, dir, "g", invitation)
+	bobPhone := g.connect(t, bob, "phone")
+	stop := g.connect(t, ann, "phone").sendNumbered(t, id)
+	awaitProgress(t, b)
+	bobPhone.wantNumbered(t, b, stop())
+	must(t, client.PostProto(t.Context(), g.httpURL(), b.DeviceToken(t, bob, "phone", time.Hour), "Dialogs.List", &pb.ListDialogsRequest{}, &pb.ListDialogsResponse{}))
 }
 
 // logHook is a log's writer that calls do for each line with the given text.

@@ -208,13 +208,16 @@ func (x *ShardRange) GetEnd() uint32 {
 }
 
 type JoinRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Address       string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
-	Contract      uint32                 `protobuf:"varint,4,opt,name=contract,proto3" json:"contract,omitempty"`
-	Region        string                 `protobuf:"bytes,5,opt,name=region,proto3" json:"region,omitempty"`
-	Secret        []byte                 `protobuf:"bytes,6,opt,name=secret,proto3" json:"secret,omitempty"` // From the invitation.
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Id       uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name     string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Address  string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
+	Contract uint32                 `protobuf:"varint,4,opt,name=contract,proto3" json:"contract,omitempty"`
+	Region   string                 `protobuf:"bytes,5,opt,name=region,proto3" json:"region,omitempty"`
+	Secret   []byte                 `protobuf:"bytes,6,opt,name=secret,proto3" json:"secret,omitempty"` // From the invitation.
+	// Set only by a node that has restored a replica set, and will be that set's first member.
+	Backup        string `protobuf:"bytes,7,opt,name=backup,proto3" json:"backup,omitempty"` // The backup's ID.
+	Set           uint32 `protobuf:"varint,8,opt,name=set,proto3" json:"set,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -291,6 +294,20 @@ func (x *JoinRequest) GetSecret() []byte {
 	return nil
 }
 
+func (x *JoinRequest) GetBackup() string {
+	if x != nil {
+		return x.Backup
+	}
+	return ""
+}
+
+func (x *JoinRequest) GetSet() uint32 {
+	if x != nil {
+		return x.Set
+	}
+	return 0
+}
+
 // JoinResponse holds the data that a new node needs besides the store.
 type JoinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -298,6 +315,7 @@ type JoinResponse struct {
 	Key           []byte                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"` // The seed of the cluster key.
 	Addresses     []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	Files         map[string][]byte      `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // By path relative to the data directory.
+	Sets          []byte                 `protobuf:"bytes,5,opt,name=sets,proto3" json:"sets,omitempty"`                                                                             // Only for a restored replica set. The JSON of a membership that has only its sets.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -356,6 +374,13 @@ func (x *JoinResponse) GetAddresses() []string {
 func (x *JoinResponse) GetFiles() map[string][]byte {
 	if x != nil {
 		return x.Files
+	}
+	return nil
+}
+
+func (x *JoinResponse) GetSets() []byte {
+	if x != nil {
+		return x.Sets
 	}
 	return nil
 }
@@ -2727,19 +2752,22 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"ShardRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\rR\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\rR\x03end\"\x97\x01\n" +
+	"\x03end\x18\x02 \x01(\rR\x03end\"\xc1\x01\n" +
 	"\vJoinRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x1a\n" +
 	"\bcontract\x18\x04 \x01(\rR\bcontract\x12\x16\n" +
 	"\x06region\x18\x05 \x01(\tR\x06region\x12\x16\n" +
-	"\x06secret\x18\x06 \x01(\fR\x06secret\"\xcf\x01\n" +
+	"\x06secret\x18\x06 \x01(\fR\x06secret\x12\x16\n" +
+	"\x06backup\x18\a \x01(\tR\x06backup\x12\x10\n" +
+	"\x03set\x18\b \x01(\rR\x03set\"\xe3\x01\n" +
 	"\fJoinResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\x04R\acluster\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x1c\n" +
 	"\taddresses\x18\x03 \x03(\tR\taddresses\x12;\n" +
-	"\x05files\x18\x04 \x03(\v2%.kith.cluster.JoinResponse.FilesEntryR\x05files\x1a8\n" +
+	"\x05files\x18\x04 \x03(\v2%.kith.cluster.JoinResponse.FilesEntryR\x05files\x12\x12\n" +
+	"\x04sets\x18\x05 \x01(\fR\x04sets\x1a8\n" +
 	"\n" +
 	"FilesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
