@@ -11,6 +11,7 @@
 // Additional clients send and read over HTTP, and Porcupine checks that their history is linearizable.
 //
 // With -sets, the cluster first grows by splitting under load, and each fault then targets a random replica set.
+// One more device keeps moving between all nodes and gateways, also during partitions.
 package main
 
 import (
@@ -167,6 +168,10 @@ func run(ctx context.Context) (err error) {
 	}
 	t := tally{began: time.Now(), of: map[string][]*injection{}}
 	err = s.grow(&t)
+	if err == nil && *setCount > 1 {
+		s.roamer = s.startRoamer()
+		defer s.roamer.stop()
+	}
 	for first := 1; first <= *count && err == nil; first += compareEvery {
 		err = s.runRound(deck, first, min(first+compareEvery-1, *count), &t)
 	}
@@ -176,6 +181,8 @@ func run(ctx context.Context) (err error) {
 	}
 	if s.syncer != nil {
 		fmt.Printf("Dialogs.Sync missed nothing in %d syncs, including those with tokens from before each split.\n", s.syncer.checked)
+		s.roamer.stop()
+		fmt.Printf("A device that changed processes %d times received %d events, each once and in order.\n", s.roamer.moves, s.roamer.events)
 	}
 	if s.gateways != nil {
 		server.Backends = serversOf(s.nodes)
@@ -208,6 +215,7 @@ func (tb *testbed) runRound(deck []fault, first, last int, t *tally) error {
 	}
 	if tb.syncer != nil {
 		tb.syncer.check(before)
+		tb.roamer.check()
 	}
 	if err := cmp.Or(h.check(*inside, t), tb.compare()); err != nil {
 		return fmt.Errorf("faults %d to %d: %w", first, last, err)

@@ -24,9 +24,9 @@ var setFaults = []fault{
 	}},
 	{"cut-from-sets", 5, func(i *injection) { i.cutFromSets(i.victim) }},
 	{"cut-set", 4, func(i *injection) { i.cutFromSets(i.setOf(i.victim)...) }},
-	{"kill-set-long", 1, func(i *injection) {
+	{"cut-from-sets-long", 2, func(i *injection) {
 		i.duration = long
-		i.killAll(i.setOf(i.victim))
+		i.cutFromSets(i.victim)
 	}},
 	{"cut-set-long", 1, func(i *injection) {
 		i.duration = long

@@ -44,6 +44,7 @@ type testbed struct {
 	nodes    []*node
 	gateways []*node
 	load     *loadtest.Background
+	roamer   *roamer // nil with one replica set
 	err      error
 
 	splitProposed atomic.Pointer[chan struct{}] // if set, closed when a node next logs proposingSplit

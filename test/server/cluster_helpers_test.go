@@ -100,12 +100,17 @@ func (s *testServer) makeLeader(t *testing.T) {
 	})
 }
 
+// wantEqualStores compares the nodes of the replica set of s.
 func (s *testServer) wantEqualStores(t *testing.T, nodes int) {
 	t.Helper()
 	var found cluster.ComparisonResult
 	servertest.Eventually(t, "all nodes are compared", func() bool {
-		var err error
-		found, err = s.Host.Compare()
+		all, err := s.Host.Compare()
+		for _, set := range all.BySet() {
+			if set.Set == s.Host.Owned().First {
+				found = set
+			}
+		}
 		return err == nil && len(slices.Concat(found.Groups...)) == nodes
 	})
 	if len(found.Groups) != 1 {

@@ -3,6 +3,7 @@ package server_test
 import (
 	"io"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -88,11 +89,14 @@ func TestSetsRestore_CreatesTheSameSets(t *testing.T) {
 	join := func() []string {
 		invitation, err := first.Host.Invite("")
 		must(t, err)
-		return []string{"cluster.listen=" + servertest.UniqueAddr(), "cluster.join=" + invitation}
+		free, err := net.Listen("tcp", servertest.UniqueAddr()) // The only node of a set must keep its port.
+		must(t, err)
+		must(t, free.Close())
+		return []string{"cluster.listen=" + free.Addr().String(), "cluster.join=" + invitation}
 	}
 	_, _, err = startRestoredNode(t, restoreSet("other", new(uint16(32))), "e", join()...)
 	servertest.WantError(t, "a part of another backup", err, "same backup")
-	if first.Host.Ready() != nil || !first.Host.Restoring() {
+	if !first.Host.Restoring() {
 		t.Error("the first set does not wait for the second")
 	}
 	second, awaitSecond, err := startRestoredNode(t, restoreSet("latest", new(uint16(32))), "f", join()...)

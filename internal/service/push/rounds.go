@@ -197,7 +197,7 @@ func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 }
 
 // tellPage enqueues notifications for users concurrently, so that the calls share a commit. It returns
-// only transient errors; a permanent error skips that user.
+// only transient errors; a permanent error or an unavailable replica set skips that user.
 func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) (failure error) {
 	results := make([]invoke.Future, len(users))
 	for i, user := range users {
@@ -206,6 +206,8 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 	var due []DueDevices
 	for i, user := range users {
 		switch enqueued, err := await[*pb.EnqueuePushResponse](w, results[i]); {
+		case errors.Is(err, entity.ErrClusterUnreachable): // Waiting for this user's replica set would delay all others.
+			w.metrics.unread.Inc()
 		case transient(err):
 			failure = err
 		case err != nil:
