@@ -15,7 +15,7 @@ import (
 // This file and the other feed files implement a node's side of its connection to a gateway. A node of
 // another replica set connects in the same way, so "gateway" includes it here.
 //
-// A gateway keeps a Feed stream to every node, so all nodes know its users. It subscribes on one of them,
+// A gateway keeps a Feed stream to every node, and reports its users on them. It subscribes on one of them,
 // which then sends the gateway's part of each log entry and answers its reads. Presence and reads share the
 // stream, so a node always knows a user before it reads that user's positions, and no event falls between
 // the two.
@@ -72,6 +72,10 @@ func (g *group) gatewayHeartbeat() *clusterpb.Message {
 func (f *feedStream) handle(ctx context.Context, m *clusterpb.Message) error {
 	f.handlePresence(&f.gateway.reporter, m)
 	switch m := m.Kind.(type) {
+	case *clusterpb.Message_Presence:
+		if c := presenceFromProto(m.Presence); c.Left || !concernsSet(c, f.machine.membership.Load().Shards) {
+			f.gateway.otherSets.apply(c)
+		}
 	case *clusterpb.Message_Heartbeat:
 		return f.handleGatewayHeartbeat(m.Heartbeat)
 	case *clusterpb.Message_Subscribe:
@@ -79,6 +83,9 @@ func (f *feedStream) handle(ctx context.Context, m *clusterpb.Message) error {
 		return f.subscribe(ctx, m.Subscribe)
 	case *clusterpb.Message_Unsubscribe:
 		f.unsubscribe()
+		if h := f.gateway.lastHeartbeat.Load(); h != nil && h.ListsOnSubscribe {
+			f.gateway.otherSets.clear()
+		}
 	case *clusterpb.Message_Read:
 		if f.subscription == nil {
 			return errInvalidPeerRequest
@@ -195,7 +202,7 @@ func (f *feeds) presenceChanged(c entity.PresenceChange) {
 	if all := f.all(); len(all) > 0 {
 		m := presenceMessage(c)
 		for _, s := range all {
-			if !s.gateway.isNode && (c.Room != 0 || s.Owns(entity.User(c.Tenant, c.User))) { // Every node hears of every change.
+			if c.Room != 0 && !s.gateway.isNode || c.Room == 0 && s.Owns(entity.User(c.Tenant, c.User)) { // Every node hears of every occupant.
 				s.out.putLazily(m)
 			}
 		}

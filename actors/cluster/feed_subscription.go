@@ -155,7 +155,7 @@ func (s *subscription) filter(events []*entity.Event) (kept []*entity.Event) {
 	for _, e := range events {
 		var audience entity.Audience
 		if e.Audience != nil {
-			audience = entity.Audience{Users: s.gateway.presence.online(e.Ref.Tenant, e.Audience.Users), Subscribers: e.Audience.Subscribers}
+			audience = entity.Audience{Users: s.gateway.online(e.Ref.Tenant, e.Audience.Users), Subscribers: e.Audience.Subscribers}
 		}
 		if audience.Users != nil || e.Audience != nil && s.Sessions.ReachesBeyondAudience(e) || s.gateway.isNode && s.Sessions.ConcernsAllNodes(e) {
 			narrowed := *e

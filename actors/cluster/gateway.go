@@ -20,22 +20,12 @@ import (
 	"kith/storage/keyfile"
 )
 
-// GatewaySessions represents the clients connected to a gateway. It is implemented by session.Hub.
-type GatewaySessions interface {
-	Sessions
-
-	// RefreshCard reports that a user may have come online or gone offline.
-	RefreshCard(t entity.Tenant, user string)
-	// RefreshAllCards refreshes every subscribed profile, after updates may have been missed.
-	RefreshAllCards()
-}
-
 // GatewayConfig holds a Gateway's settings and dependencies.
 type GatewayConfig struct {
 	Settings Settings // only Name and Join apply
 	Version  string
 	Registry *entity.Registry
-	Sessions GatewaySessions
+	Sessions Sessions
 	Log      *slog.Logger
 	// NodesFile keeps the nodes of a cluster with several replica sets, so that the gateway can start while the
 	// nodes in its invitation are down. It is optional, and has no secrets.
@@ -187,14 +177,11 @@ func (g *Gateway) handleGatewayMessage(from *setClient, m *clusterpb.Message) {
 		}
 		g.UpdateTenants(m.Tenants.Changed, all)
 	case *clusterpb.Message_Presence:
-		if c := presenceFromProto(m.Presence); c.Room == 0 {
-			g.Sessions.RefreshCard(c.Tenant, c.User)
-		} else if from.seats.apply(c) {
+		if c := presenceFromProto(m.Presence); c.Room != 0 && from.seats.apply(c) {
 			g.Sessions.ApplyRemotePresence(c)
 		}
 	case *clusterpb.Message_PresenceComplete:
 		from.seats.dropStale(g.Sessions.ApplyRemotePresence)
-		g.Sessions.RefreshAllCards()
 	}
 }
 

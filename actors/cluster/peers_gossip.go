@@ -19,6 +19,10 @@ type Sessions interface {
 	// ApplyRemotePresence applies a presence change from a peer. A user's joins and leaves on any one peer
 	// strictly alternate.
 	ApplyRemotePresence(entity.PresenceChange)
+	// RefreshCard reports that a user of another replica set may have come online or gone offline.
+	RefreshCard(t entity.Tenant, user string)
+	// RefreshAllCards refreshes every subscribed profile, after updates may have been missed.
+	RefreshAllCards()
 	// SignalsLost notifies sessions that signals may have been dropped.
 	SignalsLost()
 	// DisconnectUsers disconnects the users of some shards, so that they reconnect elsewhere.

@@ -40,6 +40,10 @@ type Heartbeat struct {
 	Feed    string   `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
 	Seeds   []string `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
 
+	// ListsOnSubscribe means that the sender reports the users of other sets again before each subscription. Older
+	// versions report them to every node instead.
+	ListsOnSubscribe bool `json:"lists_on_subscribe,omitempty"`
+
 	Tenants host.TenantState `json:"tenants,omitzero"` // only from a leader, and only with several sets
 
 	NodeInfo

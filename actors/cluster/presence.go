@@ -11,8 +11,10 @@ import (
 	"kith/actors/entity"
 )
 
-// Every node and gateway reports its online users and room occupants to every node. A stream starts with a
-// full list, so a receiver needs no history.
+// Every node and gateway reports its online users to the nodes of each user's replica set, and its room occupants
+// to every node. A stream starts with a full list, so a receiver needs no history.
+//
+// In each other set, only the node that feeds the process learns of its users, because that node selects their events.
 
 // presenceBatchSize limits the entries per batch of the full list.
 const presenceBatchSize = 4096
@@ -101,16 +103,16 @@ func (s *presenceSet) dropStale(left func(entity.PresenceChange)) {
 	}
 }
 
-// online returns the users who are in the set, in their original order.
-func (s *presenceSet) online(tenant entity.Tenant, users []uint64) (found []uint64) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	for _, user := range users {
-		if _, ok := s.entries[presenceKey{tenant, user, 0}]; ok {
-			found = append(found, user)
-		}
-	}
-	return found
+// clear removes all entries.
+func (s *presenceSet) clear() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.entries = nil
+}
+
+// concernsSet reports whether all nodes of a replica set need a change.
+func concernsSet(c entity.PresenceChange, shards entity.ShardRange) bool {
+	return c.Room != 0 || shards.Has(entity.User(c.Tenant, c.User).Shard())
 }
 
 // reporter is a node or a gateway that sends heartbeats and presence to this node.
@@ -118,9 +120,25 @@ type reporter struct {
 	since         time.Time                         // when this node learned of it
 	lastHeartbeat atomic.Pointer[receivedHeartbeat] // nil until the first heartbeat
 
-	presence  presenceSet
-	reading   sync.Mutex // held while a stream updates presence
+	presence  presenceSet // the entries that concern this node's replica set
+	otherSets presenceSet // the users of other sets, while this node feeds the reporter
+	reading   sync.Mutex  // held while a stream updates presence
 	endStream atomic.Pointer[context.CancelFunc]
+}
+
+// online returns the users who are connected to the reporter, in their original order.
+func (r *reporter) online(tenant entity.Tenant, users []uint64) (found []uint64) {
+	r.presence.mu.RLock()
+	defer r.presence.mu.RUnlock()
+	r.otherSets.mu.RLock()
+	defer r.otherSets.mu.RUnlock()
+	for _, user := range users {
+		key := presenceKey{tenant, user, 0}
+		if r.presence.entries[key].user != "" || r.otherSets.entries[key].user != "" {
+			found = append(found, user)
+		}
+	}
+	return found
 }
 
 // silence returns the time since the last heartbeat, or since the reporter was added if none has arrived.
@@ -149,6 +167,7 @@ func (g *group) readReports(ctx context.Context, r *reporter, read func(context.
 			return errStreamClosed
 		}
 		r.presence.beginList()
+		r.otherSets.clear()
 		return read(ctx)
 	})
 }
@@ -157,7 +176,8 @@ func (g *group) readReports(ctx context.Context, r *reporter, read func(context.
 func (g *group) handlePresence(r *reporter, m *clusterpb.Message) {
 	switch m := m.Kind.(type) {
 	case *clusterpb.Message_Presence:
-		if c := presenceFromProto(m.Presence); r.presence.apply(c) {
+		c := presenceFromProto(m.Presence)
+		if (c.Left || concernsSet(c, g.machine.membership.Load().Shards)) && r.presence.apply(c) { // A split may have moved a user who leaves.
 			g.applyPresence(c)
 		}
 	case *clusterpb.Message_PresenceComplete:
@@ -195,7 +215,40 @@ func (g *group) clearPresence(r *reporter) {
 			if r.endStream.Load() == nil { // Otherwise a new stream brings a full list.
 				r.presence.beginList()
 				r.presence.dropStale(g.applyPresence)
+				r.otherSets.clear()
 			}
 		})
 	}
+}
+
+// Online reports whether a user is connected to any node or gateway. See OnlineUsers.
+func (n *Node) Online(user entity.Ref) bool { return n.OnlineUsers([]entity.Ref{user})[user] }
+
+// OnlineUsers returns the users who are connected to any node or gateway. It asks their replica sets, and omits the
+// users of a set that is unavailable.
+func (n *Node) OnlineUsers(users []entity.Ref) map[entity.Ref]bool {
+	sets := n.Ownership()
+	bySet := map[uint16][]entity.Ref{}
+	for _, user := range users {
+		set := sets.Map.RangeOf(user.Shard()).First
+		bySet[set] = append(bySet[set], user)
+	}
+	found, _ := eachSet(sets.Map.Ranges(), func(set uint16) ([]entity.Ref, error) { // See above.
+		switch {
+		case set == sets.Set:
+			return n.onlineInSet(bySet[set])
+		case bySet[set] == nil || !n.OtherSets.Available(set):
+			return nil, nil
+		}
+		return n.rpcs.online(set, bySet[set])
+	})
+	online := map[entity.Ref]bool{}
+	for _, user := range slices.Concat(found...) {
+		online[user] = true
+	}
+	return online
+}
+
+func (n *Node) onlineInSet(users []entity.Ref) ([]entity.Ref, error) {
+	return slices.DeleteFunc(users, func(user entity.Ref) bool { return !n.Reader.Online(user) }), nil
 }

@@ -203,6 +203,7 @@ type leaderRPCs struct {
 
 	// These take the ID of a replica set.
 	admitSet         func(uint16, admission) ([]byte, error)
+	online           func(uint16, []entity.Ref) ([]entity.Ref, error)
 	finishRollback   func(uint16, struct{}) (struct{}, error)
 	remove, lead     func(uint16, string) (struct{}, error)
 	compare          func(uint16, struct{}) (uint64, error)
@@ -230,6 +231,8 @@ func (a *leaderRPCs) register(n *Node) {
 	a.admit = inTerm(n, "admit", (*term).admit)
 	a.admitSet = inTermOfSet(n, "admit_set", (*term).admitSet)
 	a.finishRollback = inTermOfSet(n, "finish_rollback", (*term).finishRollback)
+	a.online = inAnySet(n, "online", n.onlineInSet)
+	register(n, "online", n.onlineInSet)
 	register(n, describeSetRPC, n.describeSet)
 	a.remove = inTermOfSet(n, "remove", (*term).remove)
 	a.lead = inTermOfSet(n, "lead", (*term).transferLeadershipTo)

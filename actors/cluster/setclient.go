@@ -23,6 +23,7 @@ type setClient struct {
 
 	links    atomic.Pointer[[]*nodeLink] // copied on write, by run
 	members  atomic.Pointer[[]member]    // as last reported by the set or by another one
+	feedLink atomic.Pointer[nodeLink]    // of the last subscription; it gets the presence of all users
 	wake     chan struct{}               // makes run check the feed and the leader immediately
 	state    atomic.Int32
 	revision atomic.Uint64
@@ -103,6 +104,7 @@ func (c *setClient) checkNow() {
 
 func (c *setClient) heartbeat() *Heartbeat {
 	h := c.ownHeartbeat()
+	h.ListsOnSubscribe = true
 	c.publishMu.Lock()
 	defer c.publishMu.Unlock()
 	h.Applied = c.resumeIndex()

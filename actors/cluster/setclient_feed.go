@@ -74,12 +74,26 @@ func (c *setClient) subscribe(l *nodeLink) {
 	c.feed = clientFeed{link: l, id: c.subscriptions.Add(1), index: c.publisher.index, deadline: time.Now().Add(livenessTimeout)}
 	req := &clusterpb.Subscribe{Id: c.feed.id, After: c.resumeIndex(), MinIndex: max(c.publisher.index, c.reads.highestIndex())}
 	c.feed.skipped = req.After == 0
+	c.reportOtherUsers(l)
 	l.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Subscribe{Subscribe: req}})
 	c.reads.redirect(l)
 	if previous != nil { // After redirect, because a node rejects reads without a subscription.
 		previous.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Unsubscribe{Unsubscribe: &clusterpb.Empty{}}})
 	}
 	c.log.Info("subscribing to a node's feed", "node", l.name())
+}
+
+// reportOtherUsers sends the online users of other replica sets to the node of a new subscription.
+func (c *setClient) reportOtherUsers(l *nodeLink) {
+	c.feedLink.Store(l) // Before the list is taken, so that no change is missed.
+	if c.shards() == entity.AllShards {
+		return
+	}
+	for _, p := range c.sessions.LocalPresence() {
+		if !concernsSet(p, c.shards()) {
+			l.out.put(presenceMessage(p))
+		}
+	}
 }
 
 // resumeIndex returns the log index after which the next feed starts, or zero for the end of the log. The
@@ -168,7 +182,14 @@ func (c *setClient) handleFeedMessage(m *clusterpb.Message) error {
 				done(m.ReadResult)
 			}()
 		}
-	case *clusterpb.Message_SignalsLost, *clusterpb.Message_PresenceComplete: // A new subscription has missed signals.
+	case *clusterpb.Message_Presence:
+		if p := presenceFromProto(m.Presence); p.Room == 0 {
+			c.sessions.RefreshCard(p.Tenant, p.User)
+		}
+	case *clusterpb.Message_PresenceComplete: // A new subscription has missed signals and presence changes.
+		c.sessions.SignalsLost()
+		c.sessions.RefreshAllCards()
+	case *clusterpb.Message_SignalsLost:
 		c.sessions.SignalsLost()
 	}
 	return nil

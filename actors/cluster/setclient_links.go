@@ -169,7 +169,8 @@ func (c *setClient) runLink(ctx context.Context, end context.CancelCauseFunc, l 
 	l.out.reset(true)
 	sending.Go(func() {
 		defer l.out.reset(false)
-		if sendPresence(stream.Send, c.heartbeat().message(), c.sessions.LocalPresence()) == nil { // Otherwise Recv returns the cause.
+		own := slices.DeleteFunc(c.sessions.LocalPresence(), func(p entity.PresenceChange) bool { return !concernsSet(p, c.shards()) })
+		if sendPresence(stream.Send, c.heartbeat().message(), own) == nil { // Otherwise Recv returns the cause.
 			end(l.out.sendTo(ctx, stream.Send))
 		}
 	})

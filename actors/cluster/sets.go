@@ -171,10 +171,14 @@ func (s *setRouter) heartbeats() (all []*Heartbeat) {
 	return all
 }
 
-// reportPresence sends a change to every node of the clients' sets.
+// reportPresence sends a change to the nodes of the clients' sets that need it.
 func (s *setRouter) reportPresence(change entity.PresenceChange) {
 	m := presenceMessage(change)
 	for _, c := range s.clients() {
-		c.broadcast(m)
+		if concernsSet(change, c.shards()) {
+			c.broadcast(m)
+		} else if l := c.feedLink.Load(); l != nil {
+			l.out.put(m)
+		}
 	}
 }

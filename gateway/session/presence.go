@@ -60,7 +60,7 @@ func (p *presenceReporter) init(r *entity.Registry) error {
 }
 
 // Online reports whether a user has a session on any node, or had one and was not reported
-// as offline yet.
+// as offline yet. In a cluster, it knows only the users of the node's replica set.
 func (h *Hub) Online(ref entity.Ref) bool {
 	k := userKey{ref.Tenant, ref.ID}
 	return ref.Kind == pb.Kind_USER && (h.onlineLocally(k) || h.remote.has(k))

@@ -122,8 +122,8 @@ func (*Hub) ReachesBeyondAudience(e *entity.Event) bool {
 	return e.Audience.Subscribers || affectsCard(e)
 }
 
-// RefreshCard updates the subscribers of a user's card, because the user's presence may have changed. A
-// gateway calls it instead of ApplyRemotePresence, so it need not track the users of the whole cluster.
+// RefreshCard updates the subscribers of a user's card, because the user's presence may have changed. It
+// replaces ApplyRemotePresence for the users of other replica sets, whom the hub does not track.
 func (h *Hub) RefreshCard(t entity.Tenant, user string) {
 	if h.cards.count.Load() > 0 {
 		h.cards.markChanged(userKey{t, entity.UserNumber(t, user)})

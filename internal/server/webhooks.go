@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 
-	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/tenancy"
 	"kith/internal/outbound"
@@ -17,7 +16,7 @@ func (n *Node) webhookService() service {
 				Registry: n.registry, Tenants: n.Tenants, Webhook: func(t *tenancy.Tenant) outbound.Webhook { return settingsOf(t).Webhook },
 				Version: Version, Log: n.Log, Metrics: n.Metrics, SignedAt: n.estimatedTime,
 				Callbacks: func(t *tenancy.Tenant) map[string]outbound.Callback { return settingsOf(t).Callbacks }, App: n.callbackApp,
-				Online: func(t entity.Tenant, id string) bool { return n.Host.Online(entity.User(t, id)) },
+				Online: n.Host.OnlineUsers,
 			})
 			return err
 		},

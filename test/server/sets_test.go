@@ -192,12 +192,43 @@ func TestSets_PositionsOutlastAnOutage(t *testing.T) {
 	a.awaitOutage(t, 32)
 
 	phone = dialDevice(t, a.Socket, a.DeviceToken(t, dan, "phone", time.Hour), known)
+	channel := fmt.Sprint("c:", remoteID)
+	stranger := dialDevice(t, a.Socket, a.DeviceToken(t, a.userIn(t, 0, "eve"), "phone", time.Hour), map[string]client.Position{channel: known[channel]})
 	b.restart(t).awaitReady(t).SendText(t, cat, remoteID, "new")
 	for _, want := range []string{"missed", "new"} {
 		if got := nextEvent[pb.MessageSent](t, a, phone.events).GetContent().GetText().GetText(); got != want {
 			t.Fatalf("the device received %q, want %q", got, want)
 		}
 	}
+	servertest.Eventually(t, "the stranger is unsubscribed", func() bool { return stranger.Positions()[channel].Epoch == "" })
+	for len(stranger.events) > 0 {
+		if e := <-stranger.events; e.Channel == channel {
+			t.Errorf("a stranger with a member's position received %v", e)
+		}
+	}
+}
+
+func TestSets_NodeHoldsPresenceOnlyForItsUsers(t *testing.T) {
+	t.Parallel()
+	a, b := startTwoSets(t)
+	follower := b.addLearner(t, "c")
+	g := a.startGateway(t, "g", a.inviteGateways(t))
+	id, ann, bob := a.openDirectIn(t, 32, 0, 0)
+	tenant, _ := a.Host.Tenant("demo")
+	user := entity.User(tenant, bob)
+	bobPhone := g.connect(t, bob, "phone")
+	servertest.Eventually(t, "the other set learns from bob's set that he is online", func() bool { return b.Host.Online(user) })
+	if b.Host.Reader.Online(user) || follower.Host.Reader.Online(user) {
+		t.Error("a node tracks a user of another set")
+	}
+	stop := b.connect(t, ann, "phone").sendNumbered(t, id)
+	for range 2 { // The gateway's feed moves to the leader, and back.
+		awaitProgress(t, b)
+		follower.Close(t)
+		awaitProgress(t, b)
+		follower = follower.restart(t).awaitReady(t)
+	}
+	bobPhone.wantNumbered(t, a, stop())
 }
 
 func TestSets_GatewayStartsWhileFirstSetIsDown(t *testing.T) {

@@ -70,7 +70,7 @@ type Worker struct {
 	sentType       uint32                         // event type of MessageSent
 	givenUpType    uint32                         // event type of PushGivenUp
 	badges         badgeCache
-	node           Node // set by Serve
+	node           Node           // set by Serve
 	streams        *limiter.Queue // limits attempts at multiplexed providers
 	senderSlots    *limiter.Pool
 	ready          chan *eventQueue // queues due for a round; sized so that sends never block

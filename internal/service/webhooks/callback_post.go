@@ -107,15 +107,14 @@ func (w *Worker) deliverCallback(ctx context.Context, tq *tenantQueue, e *endpoi
 		how, a.Status, err = e.postCallback(ctx, b, io.Discard)
 		w.recordAttempt(tq, a, err)
 	}
-	var offline []string
+	var recipients []entity.Ref
 	for _, id := range shown.Recipients {
-		if !w.config.Online(tq.number, id) {
-			offline = append(offline, id)
-		}
+		recipients = append(recipients, entity.User(tq.number, id))
 	}
+	online := w.config.Online(recipients)
 	send("chat", b.To)
-	for _, id := range offline {
-		if err == nil {
+	for i, id := range shown.Recipients {
+		if err == nil && !online[recipients[i]] {
 			send("chat_offline", id)
 		}
 	}

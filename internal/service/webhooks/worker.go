@@ -64,7 +64,7 @@ type Config struct {
 	// The remaining fields are needed only for callbacks.
 	Callbacks func(*tenancy.Tenant) map[string]outbound.Callback // returns validated settings by ID
 	App       func(context.Context, entity.Tenant) (appKey, filesURL string)
-	Online    func(t entity.Tenant, userID string) bool
+	Online    func(users []entity.Ref) map[entity.Ref]bool
 }
 
 // A Worker makes one delivery attempt for each event passed to Handle. It queues events until Serve is
