@@ -60,6 +60,8 @@ var (
 		"the cluster already has {limit} gateway invitations; revoke one with kith cluster revoke")
 	errGatewayInvitationNotFound = entity.DefineError(entity.NotFound, "gateway_invitation_not_found",
 		"there is no gateway invitation with the ID {id}; list them with kith cluster status")
+	errGatewayInvitationRevoked = entity.DefineError(entity.Denied, "gateway_invitation_revoked",
+		"this invitation was revoked; get a new one with kith cluster invite --gateway")
 	errFeedCannotResume = entity.DefineError(entity.Expired, "feed_cannot_resume",
 		"the node no longer has the log entries that the gateway missed")
 	errNotForGateways = entity.DefineError(entity.Denied, "not_for_gateways",

@@ -141,6 +141,9 @@ func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*cluster
 			return nil, errTooManyJoiningNodes
 		}
 	}
+	if a.Id == 0 {
+		return g.sendSetup(req)
+	}
 	given := &clusterpb.JoinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addresses: []string{g.transport.addr}}
 	var err error
 	if a.Backup == "" {

@@ -26,7 +26,7 @@ type Config struct {
 	Version  string
 	Sessions NodeSessions
 
-	// The next six callbacks are called only in a cluster, and only after Begin.
+	// The next seven callbacks are called only in a cluster, and only after Begin.
 
 	// OnLead is called when this node becomes the leader, before it accepts commands. ctx is canceled when
 	// the node loses leadership.
@@ -37,6 +37,8 @@ type Config struct {
 	Describe func() NodeInfo
 	// ExportTenant encodes the settings with which a gateway admits a tenant's clients.
 	ExportTenant func(*tenancy.Tenant) ([]byte, error)
+	// ExportSetup encodes the configuration for an invited node or gateway. See RequestSetup.
+	ExportSetup func(forGateway bool) ([]byte, error)
 	// VerifyToken checks a token for a gateway, and returns nil if it is valid.
 	VerifyToken func(token string) *entity.Error
 	// ServeHTTP passes a gateway's HTTP connection to the API server. It may block until ctx is done.

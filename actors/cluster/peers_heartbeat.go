@@ -64,7 +64,20 @@ type NodeInfo struct {
 	FreeBytes   uint64    `json:"free_bytes"`
 	Backup      time.Time `json:"backup,omitzero"` // time of the last backup
 	Load        Load      `json:"load,omitzero"`
+
+	Files             FileLocation `json:"files,omitempty"`               // empty on an older node
+	LacksRelayAddress bool         `json:"lacks_relay_address,omitempty"` // the node needs calls.public_address
 }
+
+// FileLocation is where a node keeps uploaded files.
+type FileLocation string
+
+// Values of FileLocation. With FilesMoving, the node uses S3, but older files are still on its disk.
+const (
+	FilesOnDisk FileLocation = "disk"
+	FilesMoving FileLocation = "moving"
+	FilesInS3   FileLocation = "s3"
+)
 
 // receivedHeartbeat is a peer's latest heartbeat and its time of arrival.
 type receivedHeartbeat struct {

@@ -184,6 +184,10 @@ func (s *Status) warnings(own *Heartbeat) []string {
 		func(n NodeStatus) bool { return !n.Running && replaceable[n.Name] })
 	warn("Data on %s has diverged from this node. Run kith cluster check.", func(n NodeStatus) bool { return n.Differs })
 	warn("Disk space is low on %s.", func(n NodeStatus) bool { return n.Running && n.DiskLow })
+	warn("The call relay on %s has no public address. Set calls.public_address there, or calls can fail.",
+		func(n NodeStatus) bool { return n.Running && n.LacksRelayAddress && len(nodes) > 1 })
+	warn("Uploaded files are still on the disk of %s, and backups omit them. Run kith files move.",
+		func(n NodeStatus) bool { return n.Running && n.Files == FilesMoving })
 	warn("The clock on %s differs from this node's by more than 500 ms. Enable NTP on all machines.",
 		func(n NodeStatus) bool {
 			return n.Running && (time.Duration(n.AheadMs)*time.Millisecond).Abs() > warnSkew
