@@ -109,23 +109,27 @@ func (c Config) FilesDir() string {
 	return cmp.Or(c.Files.Dir, filepath.Join(c.DataDir, datadir.Files))
 }
 
-// Objects opens the object store for uploaded files.
+// Objects opens the object store for uploaded files. It is an *objects.Moving if files.s3 is set but some files are
+// still on the disk.
 func (c Config) Objects() (objects.Store, error) {
-	if c.Files.S3.Set() {
-		return objects.S3(c.Files.S3)
+	dir := filepath.Join(c.FilesDir(), datadir.Objects)
+	if !c.Files.S3.Set() {
+		return objects.Folder(dir)
 	}
-	return objects.Folder(filepath.Join(c.FilesDir(), datadir.Objects))
+	bucket, err := objects.S3(c.Files.S3)
+	if err == nil && datadir.HasAnyFile(dir) {
+		return objects.NewMoving(dir, bucket), nil
+	}
+	return bucket, err
 }
 
 // RequireNoStrayObjects returns an error if objects remain in a directory that is no longer configured.
 // Such files could be neither downloaded nor erased.
 func (c Config) RequireNoStrayObjects() error {
 	used := filepath.Join(c.FilesDir(), datadir.Objects)
-	for _, dir := range []string{used, filepath.Join(c.DataDir, datadir.Files, datadir.Objects)} {
-		if stray := c.Files.S3.Set() || !datadir.SameFolder(dir, used); stray && datadir.HasAnyFile(dir) {
-			return fmt.Errorf("%s contains uploaded files, but files.dir or files.s3 points elsewhere; move the files there "+
-				"(see docs/storage.md)", dir)
-		}
+	dir := filepath.Join(c.DataDir, datadir.Files, datadir.Objects)
+	if !datadir.SameFolder(dir, used) && datadir.HasAnyFile(dir) {
+		return fmt.Errorf("%s contains uploaded files, but files.dir points elsewhere; move the files there (see docs/storage.md)", dir)
 	}
 	return nil
 }

@@ -18,6 +18,9 @@ func (c Config) Warnings() (warnings []string) {
 		warn("trusted_proxies is empty, but clients can reach this server only through a proxy, " +
 			"so they share the rate limits of one IP address; add the proxy's address")
 	}
+	if c.Cluster.Listen != "" {
+		warnings = append(warnings, c.ClusterWarnings(c.Cluster.Listen)...)
+	}
 	if c.Cluster.IsGateway() { // Its tenants come from the nodes.
 		return warnings
 	}
