@@ -17,7 +17,7 @@ import (
 
 // commandLine declares the top-level commands.
 type commandLine struct {
-	Init    InitCmd    `cmd:"" help:"Set up a public server: ask a few questions, and write its configuration."`
+	Init    InitCmd    `cmd:"" help:"Set up a public server: ask a few questions, and write its configuration. With --join, set up a node or a gateway."`
 	Doctor  DoctorCmd  `cmd:"" help:"Check a running server's TLS, proxy, mail, push, relay, keys and backups."`
 	Policy  PolicyCmd  `cmd:"" help:"Check a running server against the privacy policy of its profile."`
 	Serve   ServeCmd   `cmd:"" help:"Run a server."`
@@ -43,7 +43,7 @@ type commandLine struct {
 	Restore     RestoreCmd     `cmd:"" help:"Restore a backup into a new data directory."`
 	Encryption  EncryptionCmd  `cmd:"" help:"Inspect encryption at rest, and change its keys."`
 	Cluster     ClusterCmd     `cmd:"" help:"Add, inspect and remove cluster nodes and gateways."`
-	Files       FilesCmd       `cmd:"" help:"Check file storage for missing and orphaned objects."`
+	Files       FilesCmd       `cmd:"" help:"Check uploaded files, free their space, or move them to S3."`
 	Search      SearchCmd      `cmd:"" help:"Inspect or rebuild the search index."`
 	Erase       EraseCmd       `cmd:"" help:"Permanently delete a user and their data."`
 	DeadLetters DeadLettersCmd `cmd:"" name:"deadletters" help:"List and replay commands and webhook events that could not be delivered."`

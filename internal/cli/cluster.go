@@ -59,11 +59,12 @@ type ClusterInviteCmd struct {
 
 	Listen  string `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this server. Required for a single server without cluster.listen."`
 	Gateway bool   `help:"Invite any number of gateways instead of one node."`
+	Count   int    `placeholder:"N" help:"Number of nodes to invite, each with its own invitation. Default: 1."`
 }
 
 // Help returns the detailed help for `kith cluster invite`.
 func (ClusterInviteCmd) Help() string {
-	return "Examples:\n\n  kith cluster invite --listen 10.0.0.1:8004\n  kith cluster invite --gateway --json | jq -r .join\n\n" +
+	return "Examples:\n\n  kith cluster invite --listen 10.0.0.1:8004\n  kith cluster invite --count 5\n  kith cluster invite --gateway --json | jq -r .join\n\n" +
 		"A single server becomes the first node of a cluster without downtime. An invitation admits one node and " +
 		"expires after 1 hour. Keep it secret: it grants access to all data and keys.\n\n" +
 		"A gateway invitation admits any number of gateways until you revoke it. Keep it secret too: a gateway can act as any user."
@@ -74,31 +75,43 @@ func (c *ClusterInviteCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterInviteCmd) Execute(out io.Writer) error {
-	var i httpapi.Invitation
+	if c.Count < 0 || c.Count > maxInviteCount || c.Count > 1 && c.Gateway {
+		return usage(fmt.Sprintf("--count must be from 1 to %d, and one gateway invitation admits any number of gateways", maxInviteCount))
+	}
 	req := httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}
 	if c.Gateway {
 		req.Do = httpapi.ClusterInviteGateway
 	}
-	if err := c.do(req, &i); err != nil {
-		return err
+	var i server.Invitation
+	var commands strings.Builder
+	for range max(1, c.Count) {
+		err := c.do(req, &i)
+		if err == nil && c.JSON {
+			err = printJSON(out, i)
+		}
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(&commands, "  sudo kith init --join %s\n", i.Join)
 	}
 	if c.JSON {
-		return printJSON(out, i)
+		return nil
 	}
+	printWarnings(out, i.Warnings)
 	if c.Gateway {
-		_, err := fmt.Fprintf(out, "Run this on each gateway's machine, with its own listen and tls settings:\n\n  KITH_CLUSTER__JOIN=%s kith gateway\n\n"+
-			"The invitation admits any number of gateways, and they need it at every start.\n"+
-			"Keep it secret: a gateway can act as any user. To revoke it, run: kith cluster revoke %s\n", i.Join, i.ID)
+		_, err := fmt.Fprintf(out, "Install Kith on each gateway's machine, and run:\n\n%s\n"+
+			"The invitation admits any number of gateways, and stays in their configuration.\n"+
+			"Keep it secret: a gateway can act as any user. To revoke it, run: kith cluster revoke %s\n", &commands, i.ID)
 		return err
 	}
-	_, err := fmt.Fprintf(out, "Copy the configuration and its key files to the new machine, and set its own address:\n\n  [cluster]\n"+
-		"  listen = \"ADDRESS:8004\"\n\nSet cluster.listen on every node, including this one.\n"+
-		"Without it, a node that loses its data directory starts as a new, empty server.\n"+
-		"Then run this on the new machine, with an empty data directory:\n\n  kith serve -c kith.toml --set cluster.join=%s\n\n"+
-		"The invitation admits one node, expires in 1 hour and is only needed for the first start.\n"+
-		"Keep it secret: it grants access to all data and keys.\n", i.Join)
+	_, err := fmt.Fprintf(out, "Install Kith on each new machine, and run one of these commands there:\n\n%s\n"+
+		"An invitation admits one node within 1 hour, and stays in that node's configuration.\n"+
+		"Keep it secret: it grants access to all data and keys, including the encryption key.\n", &commands)
 	return err
 }
+
+// maxInviteCount is the number of nodes that a replica set can add to its first one.
+const maxInviteCount = 15
 
 // ClusterRevokeCmd revokes a gateway invitation.
 type ClusterRevokeCmd struct {

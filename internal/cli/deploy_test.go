@@ -17,6 +17,17 @@ import (
 
 func TestDeploy_NotifiesSystemd(t *testing.T) {
 	t.Parallel()
+	serveAsUnit(t)
+}
+
+func TestDeploy_UnitRunsGateway(t *testing.T) {
+	t.Parallel()
+	invite := ClusterInviteCmd{ClusterFlags: ClusterFlags{AdminFlags: startServer(t, t.TempDir()).adminFlags()}, Listen: "127.0.0.1:0", Gateway: true}
+	serveAsUnit(t, "--set=cluster.join="+regexp.MustCompile(`kith-gateway-\S+`).FindString(outputOf(t, &invite)))
+}
+
+// serveAsUnit runs kith serve until it tells systemd that it is ready, and then stops it.
+func serveAsUnit(t *testing.T, args ...string) {
 	socket := "@kith-test-" + filepath.Base(filepath.Dir(t.TempDir()))
 	systemd, err := net.ListenPacket("unixgram", socket)
 	must(t, err)
@@ -24,6 +35,7 @@ func TestDeploy_NotifiesSystemd(t *testing.T) {
 	must(t, systemd.SetDeadline(time.Now().Add(2*servertest.Timeout)))
 	server := exec.CommandContext(t.Context(), os.Args[0], "serve", "--data-dir="+filepath.Join(t.TempDir(), "data"), "--log-level=error",
 		"--listen-ws=127.0.0.1:0", "--listen-internal=127.0.0.1:0", "--set=storage.min_free_bytes=0")
+	server.Args = append(server.Args, args...)
 	server.Env = append(os.Environ(), "RUN_AS_KITH=1", "NOTIFY_SOCKET="+socket)
 	server.Stderr = os.Stderr
 	must(t, server.Start())
@@ -48,7 +60,7 @@ func chartSettings(t *testing.T, template string) (text string, cfg config.Confi
 	}
 	values := strings.NewReplacer("{{ $name }}", "kith", "$(KITH_CLUSTER__NAME)", "kith-1", "$(MACHINE)", "machine-1", "/etc/kith/kith.toml", os.DevNull,
 		"{{ .Values.publicURL }}", "https://chat.example.com", "{{ .Values.calls.domain }}", "calls.example.com",
-		"{{ $set }}", "kith", "{{ $parentNodes }}", "",
+		"{{ .Values.nodes.voters }}", "3", "{{ $set }}", "kith", "{{ $parentNodes }}", "",
 		`{{ join "," .Values.trustedProxies }}`, "10.0.0.0/8", "{{ toJson .Values.gateways.maxConnections }}", "30000")
 	var environ []string
 	for _, v := range regexp.MustCompile(`name: (KITH_\w+), value: "?([^"}]*)`).FindAllStringSubmatch(values.Replace(text), -1) {

@@ -59,11 +59,16 @@ func (c *DoctorCmd) diagnose() (all []doctor.Finding, err error) {
 		problem, fix, _ := strings.Cut(warning, "; ")
 		all = append(all, doctor.Finding{Check: "config", Status: doctor.Warning, Detail: problem, Fix: fix})
 	}
-	if _, err := c.cfg(); err != nil { // The server's address is unknown.
+	cfg, err := c.cfg()
+	if err != nil { // The server's address is unknown.
 		return all, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 3*doctor.Timeout) // Key holders have their own timeout.
 	defer cancel()
+	if cfg.Cluster.IsGateway() {
+		found, err := c.diagnoseGateway(ctx, cfg)
+		return append(all, found...), err
+	}
 	var fromServer []doctor.Finding
 	err = c.call(ctx, http.MethodPost, "/admin/doctor", doctor.Request{Tenant: c.Tenant, Checks: c.Checks, Email: c.Email}, &fromServer)
 	if err != nil && ExitCode(err) == exitError {

@@ -17,6 +17,7 @@ import (
 type FilesCmd struct {
 	Top    FilesTopCmd    `cmd:"" help:"Show the tenants and accounts that store the most."`
 	Remove FilesRemoveCmd `cmd:"" help:"Remove the files of an account or a tenant, or encrypted files."`
+	Move   FilesMoveCmd   `cmd:"" help:"Move uploaded files from the disk to S3, while the server runs."`
 	Check  FilesCheckCmd  `cmd:"" help:"Check file storage for missing, damaged and orphaned objects."`
 }
 

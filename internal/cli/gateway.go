@@ -37,6 +37,10 @@ func (c *GatewayCmd) Run() error {
 	if err != nil {
 		return err
 	}
+	return c.serve(cfg)
+}
+
+func (c *GatewayCmd) serve(cfg config.Config) error {
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	g, err := server.NewGateway(cfg, server.NewLog(cfg.Log))
 	if err != nil {

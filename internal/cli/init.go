@@ -40,7 +40,7 @@ var (
 	smtpServer = regexp.MustCompile(`^([\w.-]+|\[[0-9a-fA-F:]+\])(:\d{1,5})?$`)
 )
 
-// InitCmd writes the configuration of a public server.
+// InitCmd writes the configuration of a public server, or of a node or gateway that joins a cluster.
 type InitCmd struct {
 	File    string `name:"config" short:"c" env:"KITH_CONFIG" default:"/etc/kith/kith.toml" type:"path" help:"Configuration file to create. The encryption key is created next to it."`
 	DataDir string `name:"data-dir" env:"KITH_DATA_DIR" default:"/var/lib/kith" type:"path" help:"Directory for the server's data."`
@@ -55,12 +55,17 @@ type InitCmd struct {
 	MailUser   string `placeholder:"NAME" help:"SMTP user, or none. The password is read from standard input."`
 
 	MailPassword string `kong:"-"`
+
+	JoinFlags
 }
 
 // Help returns the detailed help for `kith init`.
 func (InitCmd) Help() string {
-	return "Examples:\n\n  sudo kith init\n  kith init --domain chat.example.com --tls auto --profile standard --mail-server none\n\n" +
-		"Asks for each value that has no flag. It never overwrites a file. For a file with all settings, run kith config init."
+	return "Examples:\n\n  sudo kith init\n  kith init --domain chat.example.com --tls auto --profile standard --mail-server none\n" +
+		"  sudo kith init --join kith-invitation-…\n\n" +
+		"Asks for each value that has no flag. It never overwrites a file. For a file with all settings, run kith config init.\n\n" +
+		"With --join, it asks nothing. It copies the settings from the inviting node, adds this machine's addresses, and starts the " +
+		"systemd unit. A node also gets the files that the settings name in the configuration's directory, including the encryption key."
 }
 
 // Run implements `kith init`.
@@ -68,6 +73,12 @@ func (c *InitCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *InitCmd) Execute(in io.Reader, out io.Writer) error {
+	if err := c.checkJoinFlags(); err != nil {
+		return err
+	}
+	if c.Join != "" {
+		return c.join(in, out)
+	}
 	if err := c.checkPaths(); err != nil {
 		return err
 	}
@@ -178,16 +189,19 @@ func (c *InitCmd) write() error {
 	if err != nil {
 		return errors.Join(err, os.Remove(c.File))
 	}
-	return c.giveToSystemUser()
+	return c.giveToSystemUser(c.KeyFile())
 }
 
 // giveToSystemUser lets the systemd service read the files that root has created for it.
-func (c *InitCmd) giveToSystemUser() error {
+func (c *InitCmd) giveToSystemUser(private ...string) error {
 	account, err := user.Lookup(systemUser)
 	if err != nil || os.Geteuid() != 0 || c.File != systemConfigFile {
 		return nil
 	}
 	uid, _ := strconv.Atoi(account.Uid) // IDs are decimal on Unix.
 	gid, _ := strconv.Atoi(account.Gid)
-	return errors.Join(os.Chown(c.KeyFile(), uid, gid), os.Chown(c.File, 0, gid), os.Chmod(c.File, 0o640))
+	for _, path := range private {
+		err = errors.Join(err, os.Lchown(path, uid, gid))
+	}
+	return errors.Join(err, os.Chown(c.File, 0, gid), os.Chmod(c.File, 0o640))
 }

@@ -16,7 +16,7 @@ import (
 	"kith/internal/server"
 )
 
-// ServeCmd runs one node.
+// ServeCmd runs one node, or a gateway if the configuration has a gateway's invitation.
 type ServeCmd struct {
 	config.Flags
 
@@ -31,7 +31,8 @@ type ServeCmd struct {
 func (ServeCmd) Help() string {
 	return "Examples:\n\n  kith serve\n  kith serve -c kith.toml\n\n" +
 		"By default, the server listens on loopback, stores data in ./data, and serves one tenant, \"demo\", with the " +
-		"\"standard\" profile. In a terminal, it prints sign-in links for three demo users.\n\n" +
+		"\"standard\" profile. In a terminal, it prints sign-in links for three demo users. " +
+		"If cluster.join is a gateway's invitation, it runs a gateway instead.\n\n" +
 		"SIGINT or SIGTERM starts a graceful shutdown, and a second signal exits immediately. SIGHUP reloads keys, " +
 		"webhooks and the log level, and logs what changed."
 }
@@ -41,6 +42,9 @@ func (c *ServeCmd) Run() error {
 	cfg, err := c.load()
 	if err != nil {
 		return err
+	}
+	if cfg.Cluster.IsGateway() {
+		return (&GatewayCmd{JSON: c.JSON}).serve(cfg)
 	}
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	log := server.NewLog(cfg.Log)
@@ -92,6 +96,7 @@ func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
 		return err
 	}
 	n.Reread = c.load
+	n.ConfigFlags = c.Flags
 	go n.ManageMemory() // Runs until the node stops.
 	n.AwaitClock()
 	if err := n.Start(); err != nil {

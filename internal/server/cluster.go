@@ -48,9 +48,10 @@ func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 // openCluster creates the cluster node that executes calls. It is inactive until openHost is called.
 func (n *Node) openCluster() error {
 	n.settingsHash = hashOfSettings(n.Config)
+	n.lacksRelayAddress = n.Config.LacksRelayAddress()
 	n.Host = cluster.New(cluster.Config{
 		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: eventListener{n.hub, n},
-		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about, ExportTenant: exportTenant,
+		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about, ExportTenant: exportTenant, ExportSetup: n.exportSetup,
 		VerifyToken: func(token string) *entity.Error {
 			_, _, err := n.tokens.Verify(token, netip.Addr{})
 			return err
@@ -86,6 +87,7 @@ func (n *Node) about() cluster.NodeInfo {
 	return cluster.NodeInfo{
 		Settings: n.settingsHash, FilesAt: n.fileSync.at.Load(), HasFiles: n.fileSync.isComplete(), Connections: n.hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 		Backup: n.lastListedBackup(), Capacity: n.Config.MaxConnections, Load: n.recentLoad(),
+		Files: n.fileLocation(), LacksRelayAddress: n.lacksRelayAddress,
 	}
 }
 
@@ -257,12 +259,12 @@ func (n *Node) repairObject(ctx context.Context, o objects.Object) (fetched bool
 func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	switch req.Do {
 	case httpapi.ClusterInvite, httpapi.ClusterInviteGateway:
-		return o.invite(req)
+		return o.inviteWithWarnings(req)
 	case httpapi.ClusterRevoke:
 		err = o.Host.RevokeGatewayInvitation(req.Name)
 	case httpapi.ClusterSplit:
-		if !o.Config.Files.S3.Set() {
-			return nil, errSplitNeedsS3
+		if err := o.requireFilesInS3(); err != nil {
+			return nil, err
 		}
 		err = o.Host.Split(req.Set, req.Onto)
 	case httpapi.ClusterCheck:

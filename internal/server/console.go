@@ -54,6 +54,8 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	maps.Copy(handlers, Operator{n}.botHandlers())
 	maps.Copy(handlers, Operator{n}.encryptionHandlers())
 	handlers["doctor"] = httpapi.JSONHandler(n.diagnose)
+	handlers["files/move/plan"] = httpapi.JSONHandler(n.planFileMove)
+	handlers["files/move"] = httpapi.JSONHandler(n.moveFilesAt)
 	handlers["policy/check"] = httpapi.JSONHandler(n.checkPolicy)
 	handlers["calls"] = httpapi.JSONHandler(n.relayStatus)
 	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
@@ -78,7 +80,7 @@ func (n *Node) Notices() (all []monitor.Notice) {
 		what, why, _ := strings.Cut(warning, ". ")
 		all = append(all, monitor.Notice{What: strings.TrimSuffix(what, "."), Why: why, Page: "cluster"})
 	}
-	return append(all, n.personalIDNotices()...)
+	return slices.Concat(all, n.fileMoveNotices(), n.personalIDNotices())
 }
 
 // urlPath matches a URL's path and query for redaction, because some webhook URLs embed a secret.

@@ -96,14 +96,18 @@ func findingsOf(status doctor.Status, notices []monitor.Notice) (all findings) {
 
 // checkServer reports the console's warnings that no other check covers.
 func (d diagnosis) checkServer() findings {
+	lostSets := d.checkSets()
 	for _, check := range d.readinessChecks() {
 		if err := check.Ready(); err != nil && !check.Warns {
+			if check.Name == "cluster" && lostSets != nil {
+				return lostSets
+			}
 			return findings{doctor.Failed.Findingf("The server is not ready: %v.", err).WithFix("Check the log, the disk and kith cluster status.")}
 		}
 	}
 	covered := slices.Concat(d.encryptionNotices(), d.keyReminderNotices(), d.backupNotices(), d.relayNotices())
-	others := slices.DeleteFunc(d.Notices(), func(n monitor.Notice) bool { return slices.Contains(covered, n) })
-	all := append(findings{doctor.OK.Findingf("Version %s is ready.", Version)}, findingsOf(doctor.Warning, others)...)
+	others := slices.DeleteFunc(d.Notices(), func(n monitor.Notice) bool { return slices.Contains(covered, n) || isLostMajority(n) })
+	all := slices.Concat(findings{doctor.OK.Findingf("Version %s is ready.", Version)}, lostSets, findingsOf(doctor.Warning, others))
 	if d.Config.IsHTTPS() && d.Config.SecurityContact == "" {
 		all = append(all, doctor.Skipped.Findingf("No address for security reports is published. To serve %s, set security_contact.", securityTxtPath))
 	}

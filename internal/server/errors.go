@@ -18,6 +18,12 @@ var (
 		"the backup {name} already exists; use another name")
 	errSplitNeedsS3 = entity.DefineError(entity.Conflict, "split_needs_s3",
 		"replica sets share their uploaded files through S3; set files.s3 on all nodes first")
+	errMoveNeedsS3 = entity.DefineError(entity.Conflict, "move_needs_s3",
+		"files.s3 is not set on {nodes}; set it, and restart the server there")
+	errFilesNotMoved = entity.DefineError(entity.Conflict, "files_not_moved",
+		"uploaded files are still on the disk of {nodes}; run kith files move first")
+	errConfigurationUnreadable = entity.DefineError(entity.Conflict, "configuration_unreadable",
+		"the node cannot read its configuration; run kith config check there")
 	errRehearsalCannotCluster = entity.DefineError(entity.Conflict, "rehearsal_cannot_cluster",
 		"a rehearsal cannot be part of a cluster; restore without --rehearsal")
 	errErasureStillRunning = entity.DefineError(entity.Unknown, "erasure_still_running",

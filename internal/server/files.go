@@ -40,8 +40,11 @@ func (n *Node) fileService() service {
 			return all
 		},
 		Mount: func(h *httpapi.Server) error { return n.Files.Mount(h) },
-		Run:   n.cleanUpFiles,
-		Stop:  infallible(func() { n.Files.Stop() }), StopAt: stopRequests,
+		Run: func() {
+			n.background.Go(n.runFileMoves)
+			n.cleanUpFiles()
+		},
+		Stop: infallible(func() { n.Files.Stop() }), StopAt: stopRequests,
 	}
 }
 
@@ -59,6 +62,7 @@ func (n *Node) openFiles() error {
 	if err != nil {
 		return fmt.Errorf("file storage: %w", err)
 	}
+	n.openFileMove(store)
 	uploads := filepath.Join(n.Config.FilesDir(), datadir.Uploads)
 	if n.borrowsFiles() {
 		store = readOnlyStore{store}
@@ -71,6 +75,8 @@ func (n *Node) openFiles() error {
 	if !n.Config.Files.S3.Set() {
 		store = n.clusterFiles
 		storedBytes = n.storedBytes
+	} else if n.fileMove.store != nil {
+		store = peerReadingStore{store, n.clusterFiles}
 	}
 	n.Files, err = files.New(files.Deps{
 		Registry:           registry,

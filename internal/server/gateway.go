@@ -130,7 +130,11 @@ func (g *Gateway) openListeners() (err error) {
 		return err
 	}
 	g.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
-		Checks:  []httpapi.Check{{Name: "cluster", Ready: g.Cluster.Ready}, {Name: "certificate", Warns: true, Ready: g.certs.Warning}},
+		Checks: []httpapi.Check{
+			{Name: "cluster", Ready: g.Cluster.Ready},
+			{Name: "sets", Warns: true, Ready: g.Cluster.CheckSets},
+			{Name: "certificate", Warns: true, Ready: g.certs.Warning},
+		},
 		Metrics: g.Metrics, Version: Version, Log: g.Log, Names: g.Config.Operator.Names, MetricsTokenFile: g.Config.Operator.MetricsTokenFile,
 	})
 	return err

@@ -142,12 +142,16 @@ type Node struct {
 	rollback      rollbackRPCs
 	tail          func(leaderTailRequest) ([]setTail, error)
 
+	fileMove          fileMove
+	lacksRelayAddress bool // cached, because the check visits every tenant
+
 	Draining   chan struct{}  // closed when shutdown starts
 	Failed     chan error     // receives fatal errors
 	background sync.WaitGroup // goroutines that exit when Draining is closed
 
 	// Reloads.
 	Reread        func() (config.Config, error) // reads the configuration again; may be set before Start
+	ConfigFlags   config.Flags                  // locates the configuration that invited machines receive; may be set before Start
 	reloadSignals reloadSignals
 	callbacks     callbackRPCs
 	latest        config.Config       // the last configuration read; used only by Reload

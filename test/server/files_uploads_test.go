@@ -351,19 +351,11 @@ func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	elsewhere := t.TempDir()
-	secret := filepath.Join(t.TempDir(), "secret")
 	s := startServer(t, dir)
 	ref := s.clientFor(t, "ann").upload([]byte("hers"), "")
 	s.Close(t)
-	must(t, os.WriteFile(secret, []byte("secret"), 0o600))
-	for _, settings := range [][]string{
-		{"files.dir=" + elsewhere},
-		{"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret},
-	} {
-		if _, err := tryStartServer(t, dir, settings...); err == nil || !strings.Contains(err.Error(), "move the files") {
-			t.Fatalf("with %s: %v, want a refusal", settings[0], err)
-		}
-	}
+	_, err := tryStartServer(t, dir, "files.dir="+elsewhere)
+	servertest.WantError(t, "another files.dir", err, "move the files")
 	moved := filepath.Join(elsewhere, "moved")
 	must(t, os.Rename(filepath.Join(dir, datadir.Files), moved))
 	startServer(t, dir, "files.dir="+moved).clientFor(t, "ann").wantFile("/v1/files/"+ref, []byte("hers"))

@@ -1,0 +1,267 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"kith/actors/cluster"
+	feature "kith/actors/feature/messaging/files"
+	"kith/internal/monitor"
+	"kith/storage/objects"
+)
+
+const (
+	// maxConcurrentMoves hides the latency of S3, and leaves most of its connections to users.
+	maxConcurrentMoves = 8
+	// maxDamagedMoves limits the damaged objects that a move remembers. More indicate a failing disk.
+	maxDamagedMoves = 1000
+)
+
+// A FileMovePlan is the response of POST /admin/files/move/plan.
+type FileMovePlan struct {
+	Nodes       []string `json:"nodes"`       // running nodes with files on their disks
+	Unreachable []string `json:"unreachable"` // nodes that may have some
+}
+
+// A FileMoveRequest is the body of POST /admin/files/move.
+type FileMoveRequest struct {
+	Node  string `json:"node"`
+	Start bool   `json:"start"` // start a move unless one is running
+}
+
+// FileMoveProgress describes a node's latest move. It is the response of POST /admin/files/move.
+type FileMoveProgress struct {
+	Running bool     `json:"running"`
+	Remains bool     `json:"remains"` // the node's disk still has files
+	Objects int64    `json:"objects"` // verified in S3 and deleted from the disk
+	Bytes   int64    `json:"bytes"`
+	Damaged []string `json:"damaged,omitempty"` // objects that stay on the disk
+	Error   string   `json:"error,omitempty"`
+}
+
+// fileMove moves a node's uploaded files to S3. It stores no progress: the files left on the disk are the work to do.
+type fileMove struct {
+	store   *objects.Moving // nil unless the node started with both files.s3 and files on its disk
+	remains atomic.Bool
+	start   chan struct{} // wakes runFileMoves
+	atNode  func(ctx context.Context, node string, q FileMoveRequest) (FileMoveProgress, error)
+
+	mu       sync.Mutex // guards progress
+	progress FileMoveProgress
+}
+
+func (m *fileMove) update(change func(*FileMoveProgress)) FileMoveProgress {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change(&m.progress)
+	p := m.progress
+	p.Remains = m.remains.Load()
+	return p
+}
+
+// openFileMove prepares the move of the objects that store has on this node's disk, if any.
+func (n *Node) openFileMove(store objects.Store) {
+	m := &n.fileMove
+	m.store, _ = store.(*objects.Moving)
+	m.remains.Store(m.store != nil)
+	m.start = make(chan struct{}, 1)
+	m.atNode = cluster.AtNode(n.Host, "move_files", func(q FileMoveRequest) (FileMoveProgress, error) {
+		return m.update(func(p *FileMoveProgress) {
+			if q.Start && !p.Running && m.remains.Load() {
+				*p = FileMoveProgress{Running: true}
+				m.start <- struct{}{} // It is empty unless a move is running.
+			}
+		}), nil
+	})
+}
+
+// peerReadingStore also reads the objects that only the disks of other nodes have.
+type peerReadingStore struct {
+	objects.Store
+	peers *cluster.Files
+}
+
+// Open implements objects.Store.
+func (s peerReadingStore) Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	return s.peers.Open(ctx, name, offset, length)
+}
+
+func (n *Node) fileLocation() cluster.FileLocation {
+	switch {
+	case !n.Config.Files.S3.Set():
+		return cluster.FilesOnDisk
+	case n.fileMove.remains.Load():
+		return cluster.FilesMoving
+	}
+	return cluster.FilesInS3
+}
+
+// fileMoveNotices reminds the operator of a single server. A cluster's status has its own warning.
+func (n *Node) fileMoveNotices() []monitor.Notice {
+	if !n.fileMove.remains.Load() || n.Host.Clustered() {
+		return nil
+	}
+	return []monitor.Notice{{What: "Uploaded files are still on the disk, and backups omit them", Why: "Run kith files move.", Page: "files"}}
+}
+
+// planFileMove handles POST /admin/files/move/plan.
+func (n *Node) planFileMove(string, struct{}) (plan FileMovePlan, err error) {
+	if n.Config.Rehearsal {
+		return plan, errBorrowed
+	}
+	status := n.Host.Status()
+	nodes := status.AllNodes()
+	if len(nodes) == 0 {
+		nodes = []cluster.NodeStatus{{Name: status.Node, Running: true}}
+	}
+	var onDisk []string
+	for _, node := range nodes {
+		if node.Name == status.Node {
+			node.Files = n.fileLocation()
+		}
+		switch {
+		case !node.Running:
+			plan.Unreachable = append(plan.Unreachable, node.Name)
+		case node.Files == cluster.FilesOnDisk:
+			onDisk = append(onDisk, node.Name)
+		case node.Files == cluster.FilesMoving:
+			plan.Nodes = append(plan.Nodes, node.Name)
+		}
+	}
+	if onDisk != nil {
+		return plan, errMoveNeedsS3.With(strings.Join(onDisk, ", "))
+	}
+	return plan, nil
+}
+
+// requireFilesInS3 returns an error unless all running nodes keep all their files in S3.
+func (n *Node) requireFilesInS3() error {
+	plan, err := n.planFileMove("", struct{}{})
+	if err != nil {
+		return errSplitNeedsS3
+	}
+	if plan.Nodes != nil {
+		return errFilesNotMoved.With(strings.Join(plan.Nodes, ", "))
+	}
+	return nil
+}
+
+// moveFilesAt handles POST /admin/files/move.
+func (n *Node) moveFilesAt(_ string, q FileMoveRequest) (FileMoveProgress, error) {
+	if n.Config.Rehearsal {
+		return FileMoveProgress{}, errBorrowed
+	}
+	return n.fileMove.atNode(n.HTTP.Context(), q.Node, q)
+}
+
+// runFileMoves runs the requested moves until the node stops.
+func (n *Node) runFileMoves() {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.fileMove.start:
+		}
+		err := n.moveFiles(ctx)
+		done := n.fileMove.update(func(p *FileMoveProgress) {
+			p.Running = false
+			if err != nil {
+				p.Error = err.Error()
+			}
+		})
+		n.Log.Info("file move ended", "objects", done.Objects, "damaged", len(done.Damaged), "complete", !done.Remains)
+	}
+}
+
+// moveFiles first moves the objects that it can verify against their rows. It then moves all others, because a scan
+// without a snapshot can miss a reference. `kith files check` finds the real orphans afterward.
+func (n *Node) moveFiles(ctx context.Context) error {
+	m := &n.fileMove
+	if err := n.Host.CatchUp(); err != nil {
+		return err
+	}
+	damaged := map[string]bool{}
+	err := m.moveEach(ctx, func(ctx context.Context, move func(name string)) error {
+		return feature.Objects(n.Host.Registry, unpinnedReader{n.Host}, func(object feature.Object) error {
+			if object.Bytes == 0 {
+				return ctx.Err()
+			}
+			return m.verifyAndMove(ctx, StoredObject(object), move, damaged)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	err = m.moveEach(ctx, func(ctx context.Context, move func(name string)) error {
+		return m.store.Source().List(ctx, func(name string, _ int64, _ time.Time) bool {
+			if !damaged[name] {
+				move(name)
+			}
+			return true
+		})
+	})
+	if err == nil && len(damaged) == 0 {
+		m.remains.Store(false)
+	}
+	return err
+}
+
+// verifyAndMove calls move if the disk has an intact copy of o. It deletes a damaged copy if S3 has an intact one
+// from another node, and otherwise adds it to damaged.
+func (m *fileMove) verifyAndMove(ctx context.Context, o objects.Object, move func(name string), damaged map[string]bool) error {
+	switch err := o.Verify(ctx, m.store.Source()); {
+	case err == nil:
+		move(o.Name)
+		return nil
+	case errors.Is(err, objects.ErrNotFound):
+		return nil
+	case !errors.Is(err, objects.ErrCorrupt) && !errors.Is(err, objects.ErrDamaged) && !errors.Is(err, syscall.EIO):
+		return err
+	case o.Verify(ctx, m.store.Destination()) == nil:
+		return m.store.Source().Delete(ctx, o.Name)
+	case len(damaged) == maxDamagedMoves:
+		return fmt.Errorf("more than %d files are damaged; check the disk", maxDamagedMoves)
+	}
+	if !damaged[o.Name] {
+		damaged[o.Name] = true
+		m.update(func(p *FileMoveProgress) { p.Damaged = append(p.Damaged, o.Name) })
+	}
+	return nil
+}
+
+// moveEach concurrently moves the objects that list names. It returns after the first error, once all its
+// goroutines have exited.
+func (m *fileMove) moveEach(ctx context.Context, list func(ctx context.Context, move func(name string)) error) error {
+	moves, ctx := errgroup.WithContext(ctx)
+	moves.SetLimit(maxConcurrentMoves)
+	listErr := list(ctx, func(name string) {
+		moves.Go(func() error {
+			size, err := m.store.Move(ctx, name)
+			if errors.Is(err, objects.ErrNotFound) { // A user has deleted the file.
+				return nil
+			}
+			if err == nil {
+				m.update(func(p *FileMoveProgress) {
+					p.Objects++
+					p.Bytes += size
+				})
+			}
+			return err
+		})
+	})
+	if err := moves.Wait(); err != nil {
+		return err
+	}
+	return listErr
+}
