@@ -1,5 +1,5 @@
 apiVersion: v2
 name: kith
-description: A three-node Kith cluster behind gateways that autoscale
-version: 0.1.0
+description: A Kith cluster behind gateways that autoscale
+version: 0.2.0
 kubeVersion: ">=1.30.0-0"

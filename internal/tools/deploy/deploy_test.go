@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,17 +36,35 @@ func read(t *testing.T, name string) string {
 	return string(text)
 }
 
-// render expands a template of the chart with its default values. Helm's templates are Go templates, so
-// this needs only the few Helm functions that the chart uses. `make interop ONLY=helm` runs Helm itself.
-func render(t *testing.T, name string) string {
-	var values map[string]any
-	if err := yaml.UnmarshalStrict([]byte(read(t, "helm/kith/values.yaml")), &values); err != nil {
-		t.Fatal(err)
+// chartValues returns the chart's default values, with the given files merged into their first two levels.
+func chartValues(t *testing.T, files ...string) map[string]any {
+	values := map[string]any{}
+	for _, name := range append([]string{"helm/kith/values.yaml"}, files...) {
+		var more map[string]any
+		if err := yaml.UnmarshalStrict([]byte(read(t, name)), &more); err != nil {
+			t.Fatal(err)
+		}
+		for key, value := range more {
+			if section, ok := values[key].(map[string]any); ok {
+				maps.Copy(section, value.(map[string]any))
+			} else {
+				values[key] = value
+			}
+		}
 	}
+	return values
+}
+
+// render expands a template of the chart. Helm's templates are Go templates, so
+// this needs only the few Helm functions that the chart uses. `make interop ONLY=helm` runs Helm itself.
+func render(t *testing.T, values map[string]any, name string) string {
 	chart, err := template.New(name).Option("missingkey=error").Funcs(template.FuncMap{
 		"quote":     strconv.Quote,
 		"sha256sum": func(string) string { return "checksum" },
 		"join":      func(string, []any) string { return "list" },
+		"regexReplaceAll": func(pattern, text, with string) string {
+			return regexp.MustCompile(pattern).ReplaceAllString(text, with)
+		},
 		"toJson": func(v any) (string, error) {
 			text, err := stdjson.Marshal(v)
 			return string(text), err
@@ -63,13 +82,13 @@ func render(t *testing.T, name string) string {
 
 // decode reads a template's manifests into objects as an API server does with strict validation: it rejects
 // unknown fields, duplicate fields and wrong types.
-func decode(t *testing.T, name string, objects ...runtime.Object) {
+func decode(t *testing.T, values map[string]any, name string, objects ...runtime.Object) {
 	scheme := runtime.NewScheme()
 	groups := runtime.NewSchemeBuilder(apps.AddToScheme, autoscaling.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme)
 	if err := groups.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
-	documents := strings.Split(render(t, name), "\n---\n")
+	documents := strings.Split(render(t, values, name), "\n---\n")
 	if len(documents) != len(objects) {
 		t.Fatalf("%s has %d manifests, want %d", name, len(documents), len(objects))
 	}
@@ -95,10 +114,11 @@ type manifests struct {
 	autoscaler                     autoscaling.HorizontalPodAutoscaler
 }
 
-func decodeChart(t *testing.T) (m manifests) {
-	decode(t, "nodes.yaml", new(core.ConfigMap), &m.clients, &m.peers, &m.budget, &m.nodes)
-	decode(t, "gateways.yaml", new(core.ConfigMap), &m.gatewayClients, &m.gatewayBudget, &m.autoscaler, &m.gateways)
-	decode(t, "network-policies.yaml", &m.network, &m.gatewayNetwork)
+func decodeChart(t *testing.T, files ...string) (m manifests) {
+	values := chartValues(t, files...)
+	decode(t, values, "nodes.yaml", new(core.ConfigMap), &m.clients, &m.peers, &m.budget, &m.nodes)
+	decode(t, values, "gateways.yaml", new(core.ConfigMap), &m.gatewayClients, &m.gatewayBudget, &m.autoscaler, &m.gateways)
+	decode(t, values, "network-policies.yaml", &m.network, &m.gatewayNetwork)
 	return m
 }
 
@@ -173,6 +193,58 @@ func TestChart_GatewaysReadOnlyTheirOwnSecret(t *testing.T) {
 	}
 	if want := []string{"kith-gateway"}; !slices.Equal(slices.Compact(got), want) {
 		t.Errorf("secrets = %q, want %q", got, want)
+	}
+}
+
+func TestChart_AppliesOptions(t *testing.T) {
+	const options = "../test/interop/helm/options.yaml"
+	m := decodeChart(t, options)
+	for pool, pod := range map[string]core.PodSpec{"nodes": m.nodes.Spec.Template.Spec, "gateways": m.gateways.Spec.Template.Spec} {
+		if len(pod.ImagePullSecrets) != 1 || pod.NodeSelector["pool"] != pool || len(pod.Tolerations) != 1 || pod.Tolerations[0].Key != pool {
+			t.Errorf("%s: imagePullSecrets = %v, nodeSelector = %v, tolerations = %v", pool, pod.ImagePullSecrets, pod.NodeSelector, pod.Tolerations)
+		}
+		server := pod.Containers[0]
+		got := []string{server.Env[len(server.Env)-1].Name, server.VolumeMounts[len(server.VolumeMounts)-1].Name, pod.Volumes[len(pod.Volumes)-1].Name}
+		if want := map[string]string{"nodes": "KITH_LINK_SECRET terms terms", "gateways": "KITH_LOG__FORMAT roots roots"}[pool]; strings.Join(got, " ") != want {
+			t.Errorf("%s: last variable, mount and volume = %q, want %q", pool, got, want)
+		}
+	}
+	node := m.nodes.Spec.Template.Spec
+	if *m.nodes.Spec.Replicas != 5 || !slices.Contains(node.Containers[0].Env, core.EnvVar{Name: "KITH_CLUSTER__VOTERS", Value: "5"}) {
+		t.Error("a set does not have five voters")
+	}
+	if got := node.InitContainers[0].Command; !slices.Contains(got, "/secret/token.key") {
+		t.Errorf("command = %q, want it to copy token.key", got)
+	}
+	var ingress networking.Ingress
+	decode(t, chartValues(t, options), "ingress.yaml", &ingress)
+	if rule := ingress.Spec.Rules[0]; rule.Host != "chat.example.com" || rule.HTTP.Paths[0].Backend.Service.Name != m.gatewayClients.Name {
+		t.Errorf("the ingress has the rule %v", &rule)
+	}
+}
+
+func TestChart_SchemaListsExactlyTheValues(t *testing.T) {
+	type schema struct {
+		AdditionalProperties *bool
+		Properties           map[string]schema
+	}
+	var root schema
+	if err := stdjson.Unmarshal([]byte(read(t, "helm/kith/values.schema.json")), &root); err != nil {
+		t.Fatal(err)
+	}
+	delete(root.Properties, "global") // Helm adds it to a subchart.
+	check := func(s schema, values map[string]any) {
+		got := slices.Sorted(maps.Keys(s.Properties))
+		if want := slices.Sorted(maps.Keys(values)); !slices.Equal(got, want) || s.AdditionalProperties == nil || *s.AdditionalProperties {
+			t.Errorf("the schema lists %q, want %q and no additional properties", got, want)
+		}
+	}
+	values := chartValues(t)
+	check(root, values)
+	for key, value := range values {
+		if section, ok := value.(map[string]any); ok {
+			check(root.Properties[key], section)
+		}
 	}
 }
 

@@ -5,6 +5,9 @@
 
 {{/* The pod settings that nodes and gateways share. */}}
 {{ define "kith.pod" }}
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{ toJson . }}
+      {{- end }}
       # Service links would add environment variables such as KITH_PORT, which Kith rejects as unknown settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -16,6 +19,28 @@
         # The default policy makes the key files group-readable at every start, and Kith rejects such keys.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* Where a pod may run, given the values of nodes or gateways. */}}
+{{ define "kith.placement" }}
+      {{- with .nodeSelector }}
+      nodeSelector: {{ toJson . }}
+      {{- end }}
+      {{- with .tolerations }}
+      tolerations: {{ toJson . }}
+      {{- end }}
+{{- end }}
+
+{{/* More items for a list of a pod, and for a list of a container. */}}
+{{ define "kith.podItems" }}
+        {{- range . }}
+        - {{ toJson . }}
+        {{- end }}
+{{- end }}
+{{ define "kith.containerItems" }}
+            {{- range . }}
+            - {{ toJson . }}
+            {{- end }}
 {{- end }}
 
 {{/* The settings of every container. */}}

@@ -48,7 +48,8 @@ spec:
       labels: { {{ template "kith.gateway" . }} }
       annotations: {checksum/config: "{{ sha256sum .Values.gateways.config }}"} # A change restarts the pods.
     spec:
-      {{- template "kith.pod" }}
+      {{- template "kith.pod" . }}
+      {{- template "kith.placement" .Values.gateways }}
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -70,6 +71,7 @@ spec:
             {{- template "kith.env" . }}
             - {name: KITH_MAX_CONNECTIONS, value: "{{ toJson .Values.gateways.maxConnections }}"}
             - {name: KITH_CLUSTER__JOIN, valueFrom: {secretKeyRef: {name: {{ $name }}, key: join}}}
+            {{- template "kith.containerItems" .Values.gateways.extraEnv }}
           ports:
             - {name: clients, containerPort: 8000}
             - {name: internal, containerPort: 8002}
@@ -78,9 +80,11 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/kith}
             - {name: private, mountPath: /run/kith}
+            {{- template "kith.containerItems" .Values.gateways.extraVolumeMounts }}
       volumes:
         - {name: config, configMap: {name: {{ $name }} }}
         # Gateways face the internet, so they must never get the nodes' secret.
         - {name: secret, secret: {secretName: {{ $name }} }}
         - {name: private, emptyDir: {medium: Memory}}
+        {{- template "kith.podItems" .Values.gateways.extraVolumes }}
 {{- end }}

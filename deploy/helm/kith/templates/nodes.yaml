@@ -46,7 +46,7 @@ kind: StatefulSet
 metadata: {name: {{ $set }} }
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: 3
+  replicas: {{ .Values.nodes.voters }}
   # Start pods in parallel, because a node is not ready without a quorum. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
@@ -56,7 +56,8 @@ spec:
       labels: { {{ template "kith.node" . }}{{ $label }} }
       annotations: {checksum/config: "{{ sha256sum .Values.nodes.config }}"} # A change restarts the pods.
     spec:
-      {{- template "kith.pod" }}
+      {{- template "kith.pod" . }}
+      {{- template "kith.placement" .Values.nodes }}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -71,7 +72,7 @@ spec:
         # Copy the secrets, because mounted secrets belong to root and Kith requires files that only its own user can read.
         - name: secrets
           {{- template "kith.container" . }}
-          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, {{ if .Values.nodes.s3Secret }}/secret/s3, {{ end }}/run/kith/]
+          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, {{ if .Values.nodes.s3Secret }}/secret/s3, {{ end }}{{ range .Values.nodes.secretFiles }}/secret/{{ . }}, {{ end }}/run/kith/]
           volumeMounts:
             - {name: secret, mountPath: /secret}
             - {name: private, mountPath: /run/kith}
@@ -88,6 +89,8 @@ spec:
             - {name: KITH_ENCRYPTION__HOLDERS__MAIN__FILE, value: /run/kith/encryption}
             - {name: KITH_CLUSTER__LISTEN, value: ":8004"}
             - {name: KITH_CLUSTER__ADVERTISE, value: "$(KITH_CLUSTER__NAME).{{ $name }}-nodes:8004"}
+            - {name: KITH_CLUSTER__VOTERS, value: "{{ .Values.nodes.voters }}"}
+            # Three addresses suffice for five voters too, because any majority includes one of them.
             - {name: KITH_CLUSTER__JOIN, value: "{{ $set }}-0.{{ $name }}-nodes:8004,{{ $set }}-1.{{ $name }}-nodes:8004,{{ $set }}-2.{{ $name }}-nodes:8004{{ $parentNodes }}"}
             - {name: KITH_CLUSTER__SECRET_FILE, value: /run/kith/cluster}
             {{- if .Values.nodes.founder }}
@@ -102,6 +105,7 @@ spec:
             - {name: KITH_CALLS__PUBLIC_ADDRESS, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
             {{- end }}
             {{- end }}
+            {{- template "kith.containerItems" .Values.nodes.extraEnv }}
           ports:
             - {name: clients, containerPort: 8000}
             - {name: internal, containerPort: 8002}
@@ -120,11 +124,13 @@ spec:
             - {name: config, mountPath: /etc/kith}
             - {name: private, mountPath: /run/kith}
             - {name: tmp, mountPath: /tmp}
+            {{- template "kith.containerItems" .Values.nodes.extraVolumeMounts }}
       volumes:
         - {name: config, configMap: {name: {{ $name }} }}
         - {name: secret, secret: {secretName: {{ $name }} }}
         - {name: private, emptyDir: {medium: Memory}}
         - {name: tmp, emptyDir: {}}
+        {{- template "kith.podItems" .Values.nodes.extraVolumes }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
