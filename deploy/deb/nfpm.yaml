@@ -18,6 +18,7 @@ contents:
   - {src: "${FILES}/kith-load", dst: /usr/bin/kith-load, expand: true}
   - {src: "${FILES}/deploy/kith.service", dst: /lib/systemd/system/kith.service, expand: true}
   - {src: "${FILES}/deploy/nginx.conf", dst: /usr/share/kith/deploy/nginx.conf, expand: true}
+  - {src: "${FILES}/deploy/haproxy.cfg", dst: /usr/share/kith/deploy/haproxy.cfg, expand: true}
   - {src: "${FILES}/LICENSE", dst: /usr/share/doc/kith/copyright, expand: true}
   - {src: "${FILES}/THIRD_PARTY_LICENSES.txt", dst: /usr/share/doc/kith/THIRD_PARTY_LICENSES.txt, expand: true}
 scripts:

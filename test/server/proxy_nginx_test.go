@@ -51,19 +51,24 @@ func TestNginx(t *testing.T) {
 	if err != nil {
 		t.Skip("missing program: nginx")
 	}
-	endless := scriptedModel(func(w http.ResponseWriter, r *http.Request) {
-		streamDeltas("", `{"content":"`+strings.Repeat("Hello there. ", 40)+`"}`)(w, r)
-		w.(http.Flusher).Flush()
-		<-r.Context().Done()
-	})
-	fx := &nginxFixture{aiFixture: newAIFixture(t, endless, "tenants.demo.profile=standard",
-		"trusted_proxies=127.0.0.1", "listen.ws="+servertest.UniqueAddr(), "listen.http=")}
+	fx := newProxyFixture(t, "listen.ws="+servertest.UniqueAddr())
 	fx.start(t, program)
 	t.Run("WebSocket", fx.testWebSocket)
 	t.Run("ResumableUpload", fx.testResumableUpload)
 	t.Run("Streaming", fx.testStreaming)
 	t.Run("ClientAddress", fx.testClientAddress)
 	t.Run("Logs", fx.testLogs) // This subtest stops the server.
+}
+
+// newProxyFixture starts a server that trusts a proxy on this machine, with a model that never ends its answer.
+func newProxyFixture(t *testing.T, set ...string) *nginxFixture {
+	endless := scriptedModel(func(w http.ResponseWriter, r *http.Request) {
+		streamDeltas("", `{"content":"`+strings.Repeat("Hello there. ", 40)+`"}`)(w, r)
+		w.(http.Flusher).Flush()
+		<-r.Context().Done()
+	})
+	set = append(set, "tenants.demo.profile=standard", "trusted_proxies=127.0.0.1", "listen.http=")
+	return &nginxFixture{aiFixture: newAIFixture(t, endless, set...)}
 }
 
 // start runs deploy/nginx.conf with only its addresses and paths replaced.
