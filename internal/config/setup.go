@@ -210,12 +210,12 @@ func (m Machine) apply(values map[string]any) {
 			set(key, withHost(address, m.Address))
 		}
 	}
+	set("data_dir", m.DataDir)
 	set("listen.internal", withHost(from.Listen.Internal, m.Address))
 	merge(values, map[string]any{"cluster": map[string]any{"name": m.Name, "join": []any{m.Invitation}}})
 	if from.Cluster.IsGateway() {
 		return
 	}
-	set("data_dir", m.DataDir)
 	set("cluster.listen", withHost(cmp.Or(from.Cluster.Listen, defaultClusterListen), m.Address))
 	if from.Calls.Listen != "" && !isWildcard(from.Calls.Listen) {
 		set("calls.listen", withHost(from.Calls.Listen, m.Address))

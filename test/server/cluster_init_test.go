@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
 	"kith/internal/cli"
 	"kith/internal/config"
 	"kith/internal/server"
@@ -137,12 +136,8 @@ func TestInitJoin_RejectsExpiredInvitation(t *testing.T) {
 	a := startNode(t, t.TempDir(), "a")
 	invitation := a.printedInvitations(t, cli.ClusterInviteCmd{Listen: servertest.UniqueAddr()})[0]
 	a.Close(t)
-	cfg := servertest.Config(t, a.Dir, "cluster.name=a")
-	cfg.Clock = laterClock{host.SystemClock(), 61 * time.Minute}
-	later, err := servertest.Start(t, cfg)
-	must(t, err)
-	(&testServer{later}).awaitReady(t)
-	_, err = initJoin(t.TempDir(), "b", invitation)
+	startServerLater(t, a.Dir, 61*time.Minute, "cluster.name=a").awaitReady(t)
+	_, err := initJoin(t.TempDir(), "b", invitation)
 	servertest.WantError(t, "kith init --join", err, "has expired")
 }
 
