@@ -125,7 +125,8 @@ func (c *fileCopier) export(path string, skip bool) string {
 
 func (c *fileCopier) add(name, path string) {
 	info, err := os.Stat(path)
-	if c.err = cmp.Or(c.err, err); c.err != nil {
+	c.err = cmp.Or(c.err, err)
+	if c.err != nil {
 		return
 	}
 	c.bytes += info.Size()
