@@ -5,12 +5,33 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"kith/storage/kv"
 )
 
 // These limits are low, because a checkpoint is built next to a running store.
 const buildMemTableBytes, buildOpenFiles = 4 * groupBytes, 100
+
+const (
+	// maxLogPercent is the size of the WAL, relative to the SSTables, up to which PrepareCheckpoint does nothing.
+	maxLogPercent = 8
+	// prepareTimeout limits the wait for compactions, which never end on a busy store.
+	prepareTimeout = 10 * time.Second
+)
+
+// PrepareCheckpoint makes the next checkpoint share most of its files with later ones, for incremental backups. They
+// cannot share the WAL, so it flushes a large one and waits for the resulting compactions. It leaves a small WAL alone,
+// because a flush can cause a compaction that rewrites far more.
+func (d *DB) PrepareCheckpoint(ctx context.Context) {
+	m := d.db.Metrics()
+	if 100*int64(m.WAL.Size) <= maxLogPercent*m.Total().TablesSize || d.Low() || len(d.Damaged()) > 0 { // See purge.
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
+	defer cancel()
+	_ = d.flush(ctx) // The checkpoint is complete in any case.
+}
 
 // BuildCheckpoint is like Checkpoint, but the copy has the rows that fill passes to put, instead of the store's.
 // put does not retain its argument. The rows are collected in the temporary directory scratch, which should be
@@ -57,7 +78,7 @@ func (d *DB) BuildCheckpoint(
 		err = commit()
 	}
 	if err == nil {
-		err = built.Flush(ctx) // SSTables are compressed, unlike the WAL.
+		err = built.flushed(ctx) // SSTables are compressed, unlike the WAL.
 	}
 	if err != nil {
 		return err

@@ -69,7 +69,7 @@ func (d *DB) purge(ctx context.Context) error {
 	}
 	d.purging.Store(true)
 	defer d.purging.Store(false)
-	for _, step := range []func(context.Context) error{d.waitForViews, d.flushAndSettle, d.touchStale, d.waitForViews, d.compactAll, d.waitForObsoleteFiles} {
+	for _, step := range []func(context.Context) error{d.waitForViews, d.flush, d.touchStale, d.waitForViews, d.compactAll, d.waitForObsoleteFiles} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("storage: purge: %w", err)
 		}
@@ -115,17 +115,16 @@ func (d *DB) waitForViews(ctx context.Context) error {
 	return d.await(ctx, func() (bool, error) { return old.views.Load() == 0, nil })
 }
 
-// flushAndSettle flushes the memtable and waits until no compaction is running. A compaction that started earlier
+// flush flushes the memtable and waits until no compaction is running. A compaction that started earlier
 // may still retain rows for views that have since been closed.
-func (d *DB) flushAndSettle(ctx context.Context) error {
-	if err := d.Flush(ctx); err != nil {
+func (d *DB) flush(ctx context.Context) error {
+	if err := d.flushed(ctx); err != nil {
 		return err
 	}
 	return d.await(ctx, func() (bool, error) { return d.db.Metrics().Compact.NumInProgress == 0, nil })
 }
 
-// Flush writes the memtable to SSTables, so that a checkpoint has few rows in WAL files.
-func (d *DB) Flush(ctx context.Context) error {
+func (d *DB) flushed(ctx context.Context) error {
 	done, err := d.db.AsyncFlush()
 	if err != nil {
 		return err
@@ -172,7 +171,7 @@ func (d *DB) touch(key []byte) error {
 
 // compactAll compacts all rows into the bottom level, one chunk at a time.
 func (d *DB) compactAll(ctx context.Context) error {
-	if err := d.Flush(ctx); err != nil {
+	if err := d.flushed(ctx); err != nil {
 		return err
 	}
 	levels, err := d.db.SSTables()
@@ -233,7 +232,7 @@ func (d *DB) waitForDeletion(ctx context.Context, match func(name string) bool) 
 		if err := d.touch(lastKey); err != nil {
 			return false, err
 		}
-		return false, d.Flush(ctx)
+		return false, d.flushed(ctx)
 	})
 }
 

@@ -138,7 +138,7 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info, existing []backup
 		u.Backup.FilesInS3 = true
 		sets, err = n.uploadAllSets(ctx, u)
 	default:
-		n.flushForBackup(ctx)
+		n.DB.PrepareCheckpoint(ctx)
 		copied, err = n.stageBackup(ctx, &u.Backup, func(temp string) (err error) {
 			sets[0], err = bucket.UploadSet(ctx, u, n.Host.Name(), entity.AllShards, temp)
 			return err
@@ -152,14 +152,6 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info, existing []backup
 		bucket.Abort(u)
 	}
 	return backup.S3Prefix + b.Name, copied, err
-}
-
-// flushForBackup moves the recent rows from the WAL to SSTables, which later backups can reuse. A flush needs
-// space, and could stall a damaged store, so it is skipped in those cases.
-func (n *Node) flushForBackup(ctx context.Context) {
-	if !n.DB.Low() && n.damage() == nil {
-		_ = n.DB.Flush(ctx) // The checkpoint includes the WAL.
-	}
 }
 
 // stageBackup builds a backup of all shards in a temporary directory, completes b, and calls publish.

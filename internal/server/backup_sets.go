@@ -185,7 +185,7 @@ func (n *Node) reserveForBackup(q setBackupRequest) (none struct{}, err error) {
 	})
 	j.lease = time.AfterFunc(setBackupLease, j.end)
 	n.backups.setJob.Store(j)
-	n.flushForBackup(j.workers.Context())
+	n.DB.PrepareCheckpoint(j.workers.Context())
 	return none, cmp.Or(n.damage(), os.MkdirAll(n.setBackupDir(), 0o700))
 }
 
@@ -224,7 +224,8 @@ func (j *setBackupJob) upload(q setBackupRequest) (*backup.Set, error) {
 		j.uploading = true
 		j.workers.Go(func() {
 			defer close(j.done)
-			if j.err = awaitCheckpoint(); j.err == nil {
+			j.err = awaitCheckpoint()
+			if j.err == nil {
 				j.uploaded, j.err = j.node.uploadCheckpoint(j.workers.Context(), q, j.dir(q.Index))
 			}
 		})
