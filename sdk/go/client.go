@@ -94,6 +94,7 @@ type Client struct {
 
 	needSync, needSend, needSave, needHistory, needSubscribe, needProbe trigger
 	needConnect, needPause, needReport, needReactions, needDelivery     trigger
+	needCatchUp                                                         trigger
 
 	mu         sync.Mutex // guards the fields below, and everything that they point to
 	status     Status
@@ -111,15 +112,16 @@ type Client struct {
 	announced  map[uint64][]uint64 // by chat, the latest seqs that the listeners received, in ascending order
 	hasSynced  bool
 	syncing    bool
+	partial    bool    // the latest sync skipped unavailable chats
 	duringSync []Event // live events, which may be newer than the running sync's responses
 	unsaved    changes
 	lifecycle
 
 	acknowledged map[uint64][]*queued // by chat, the sent messages that the log does not have yet
-	unencrypted  map[uint64]bool      // the chats that this connection has checked before its first sync
+	unencrypted  map[uint64]bool      // the chats that this connection has checked while isBehind
 	incremental  bool                 // whether the current sync is known to have started from a complete cache
 
-	statusChanged, chatsChanged, outboxChanged notifier
+	statusChanged, chatsChanged, outboxChanged, partialChanged notifier
 }
 
 // Open loads the stored chats and outbox, and connects in the background. It succeeds while offline.
@@ -201,7 +203,7 @@ func newClient(opts Options) *Client {
 		lifecycle: lifecycle{stallLimit: minStallLimit, cancelAttempt: func() {}},
 		chats:     map[uint64]*chat{}, views: map[uint64]*view{}, announced: map[uint64][]uint64{},
 		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
-		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(),
+		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(), needCatchUp: newTrigger(),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.transfers, c.cancelTransfers = context.WithCancel(c.ctx)
@@ -231,6 +233,12 @@ func (c *Client) UserID() string {
 // Status returns the state of the connection.
 func (c *Client) Status() Observable[Status] {
 	return Observable[Status]{c, c.ctx, &c.statusChanged, func() Status { return c.status }}
+}
+
+// HasUnavailableChats reports whether a part of the server's cluster is down. The affected chats keep their cached
+// state, and messages to them stay in the outbox. The client catches up by itself, and its status stays [Online].
+func (c *Client) HasUnavailableChats() Observable[bool] {
+	return Observable[bool]{c, c.ctx, &c.partialChanged, func() bool { return c.partial }}
 }
 
 // ConnectionError returns why the last connection failed or ended, or nil while connected. Being offline is normal,

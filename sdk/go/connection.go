@@ -117,11 +117,12 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 		c.awaitOutbox(ctx)
 		c.work(ctx, c.needSync, syncPause, c.sync)
 	})
-	workers.Go(func() { c.work(ctx, c.needHistory, 0, c.fillTimelines) })
-	workers.Go(func() { c.work(ctx, c.needSubscribe, 0, s.updateSubscriptions) })
+	workers.Go(func() { c.work(ctx, c.needCatchUp, 0, c.catchUp) })
+	workers.Go(func() { c.work(ctx, c.needHistory, 0, c.skipUnavailable(c.fillTimelines)) })
+	workers.Go(func() { c.work(ctx, c.needSubscribe, 0, c.skipUnavailable(s.updateSubscriptions)) })
 	workers.Go(func() { c.work(ctx, c.needReport, 0, c.reportVisibility) })
-	workers.Go(func() { c.work(ctx, c.needReactions, reactionsPause, s.refreshReactions) })
-	workers.Go(func() { c.work(ctx, c.needDelivery, deliveryPause, c.reportDeliveries) })
+	workers.Go(func() { c.work(ctx, c.needReactions, reactionsPause, c.skipUnavailable(s.refreshReactions)) })
+	workers.Go(func() { c.work(ctx, c.needDelivery, deliveryPause, c.skipUnavailable(c.reportDeliveries)) })
 	workers.Go(func() { s.sendProbes(ctx) })
 	workers.Go(func() { s.detectStall(ctx) })
 	workers.Go(func() { c.sendOutbox(ctx) })
@@ -197,7 +198,7 @@ func (s *session) refreshTokens(ctx context.Context, token string) {
 }
 
 // updateSubscriptions subscribes to the watched users and the open large chats, and unsubscribes from the rest.
-func (s *session) updateSubscriptions(ctx context.Context) error {
+func (s *session) updateSubscriptions(ctx context.Context) (unreachable error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	wanted := s.wantedChannels()
@@ -216,6 +217,10 @@ func (s *session) updateSubscriptions(ctx context.Context) error {
 			continue
 		}
 		err := s.conn.Subscribe(ctx, channel, transport.Position{})
+		if isUnreachable(err) {
+			unreachable = err
+			continue
+		}
 		if isRetryable(err) {
 			return err
 		}
@@ -224,7 +229,7 @@ func (s *session) updateSubscriptions(ctx context.Context) error {
 		}
 		s.explicit[channel] = true
 	}
-	return nil
+	return unreachable
 }
 
 func (s *session) wantedChannels() map[string]bool {

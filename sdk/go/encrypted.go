@@ -27,7 +27,7 @@ func (c *Client) refusePlaintext(ctx context.Context, method api.MethodInfo, req
 		}
 		encrypted = err == nil
 		c.mu.Lock()
-		if c.status == Syncing {
+		if c.isBehind() {
 			c.unencrypted[chatOf(req)] = !encrypted
 		}
 		c.mu.Unlock()
@@ -50,9 +50,9 @@ func (c *Client) isEncrypted(chatID uint64) (encrypted, known bool) {
 	defer c.mu.Unlock()
 	ch := c.chats[chatID]
 	if ch == nil || ch.dialog.Info == nil {
-		return false, c.status == Syncing && c.unencrypted[chatID]
+		return false, c.isBehind() && c.unencrypted[chatID]
 	}
-	return ch.dialog.Info.Encrypted, c.status != Syncing || c.unencrypted[chatID]
+	return ch.dialog.Info.Encrypted, !c.isBehind() || c.unencrypted[chatID]
 }
 
 func encryptionRequired() *Error {

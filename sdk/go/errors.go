@@ -93,3 +93,6 @@ func storageError(err error) error {
 func hasCode(err error, code Code) bool { return err != nil && toError(err).Code == code }
 
 func isRetryable(err error) bool { return err != nil && toError(err).Retryable }
+
+// isUnreachable reports whether a request needs a part of the cluster that is down. Other chats may still work.
+func isUnreachable(err error) bool { return err != nil && toError(err).Reason == "cluster_unreachable" }

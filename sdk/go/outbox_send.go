@@ -15,7 +15,7 @@ import (
 const (
 	// retryWindow is how long a retry is safe: the server remembers request IDs for 24 hours, less a margin.
 	retryWindow = 23 * time.Hour
-	// maxSendingChats limits the chats that send at the same time.
+	// maxSendingChats limits the chats that send at the same time. A chat that waits for a retry does not count.
 	maxSendingChats = 16
 	// outboxWait limits how long a connection's first sync waits for the outbox.
 	outboxWait = 3 * time.Second
@@ -26,17 +26,18 @@ func (c *Client) sendOutbox(ctx context.Context) {
 	var senders sync.WaitGroup
 	defer senders.Wait()
 	busy := map[uint64]bool{} // by chat; guarded by c.mu
+	slots := make(chan struct{}, maxSendingChats)
 	c.work(ctx, c.needSend, 0, func(ctx context.Context) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for _, q := range c.outbox {
 			chatID := chatOf(q.request)
-			if ctx.Err() != nil || q.Error != nil || busy[chatID] || len(busy) == maxSendingChats {
+			if ctx.Err() != nil || q.Error != nil || busy[chatID] {
 				continue
 			}
 			busy[chatID] = true
 			senders.Go(func() {
-				c.deliver(ctx, q.ID)
+				c.deliver(ctx, q.ID, slots)
 				c.mu.Lock()
 				defer c.mu.Unlock()
 				delete(busy, chatID)
@@ -72,16 +73,26 @@ func (c *Client) awaitOutbox(ctx context.Context) {
 	}
 }
 
-// deliver sends an item until it succeeds, fails permanently or is discarded, or until ctx is done.
-func (c *Client) deliver(ctx context.Context, id string) {
+// deliver sends an item until it succeeds, fails permanently or is discarded, or until ctx is done. Each attempt
+// holds one of the slots.
+func (c *Client) deliver(ctx context.Context, id string, slots chan struct{}) {
 	for failures := 0; ctx.Err() == nil; c.backOff(ctx, &failures) {
+		select {
+		case slots <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
 		seq, err := c.attempt(ctx, id)
+		<-slots
 		if err == nil || ctx.Err() == nil && !shouldWait(err) {
 			c.finish(id, seq, err)
 			return
 		}
 		if failures == 0 && hasCode(err, CodeStorage) {
 			c.report(err)
+		}
+		if isUnreachable(err) && !c.HasUnavailableChats().Get() {
+			c.needSync.fire()
 		}
 	}
 }

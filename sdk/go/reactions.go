@@ -105,16 +105,18 @@ func (c *Client) applyReactionCounts(chatID uint64, signal *api.ReactionCountsCh
 }
 
 // refreshReactions fetches one batch of stale reactions for each open timeline.
-func (s *session) refreshReactions(ctx context.Context) error {
+func (s *session) refreshReactions(ctx context.Context) (unreachable error) {
 	s.mu.Lock()
 	open := slices.Collect(maps.Keys(s.views))
 	s.mu.Unlock()
 	for _, chatID := range open {
-		if err := s.fetchReactions(ctx, chatID); err != nil {
+		if err := s.fetchReactions(ctx, chatID); isUnreachable(err) {
+			unreachable = err
+		} else if err != nil {
 			return err
 		}
 	}
-	return nil
+	return unreachable
 }
 
 func (s *session) fetchReactions(ctx context.Context, chatID uint64) error {

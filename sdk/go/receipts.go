@@ -51,7 +51,7 @@ func (ch *chat) unreportedDelivery() uint64 {
 	return seq
 }
 
-func (c *Client) reportDeliveries(ctx context.Context) error {
+func (c *Client) reportDeliveries(ctx context.Context) (unreachable error) {
 	seqs := map[uint64]uint64{}
 	c.mu.Lock()
 	for id, ch := range c.chats {
@@ -62,6 +62,10 @@ func (c *Client) reportDeliveries(ctx context.Context) error {
 	c.mu.Unlock()
 	for id, seq := range seqs {
 		_, err := Call(ctx, c, api.ReceiptsMarkDelivered, &api.MarkDeliveredRequest{ConversationId: id, Seq: seq})
+		if isUnreachable(err) {
+			unreachable = err
+			continue
+		}
 		if shouldWait(err) {
 			return err
 		}
@@ -74,5 +78,5 @@ func (c *Client) reportDeliveries(ctx context.Context) error {
 		c.mu.Unlock()
 		c.needDelivery.fire()
 	}
-	return nil
+	return unreachable
 }

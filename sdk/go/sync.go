@@ -50,6 +50,9 @@ func (c *Client) sync(ctx context.Context) error {
 		}
 		done := !page.More && !resumed
 		c.applyPage(ctx, page, done)
+		if done && page.Partial && isUnreachable(markerErr) { // catchUp retries, without delaying other syncs.
+			return nil
+		}
 		if done {
 			return markerErr
 		}
@@ -86,16 +89,48 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 	if !done {
 		return
 	}
+	c.partial = page.Partial
+	c.partialChanged.notify()
 	c.setStatus(Online)
 	c.hasSynced = true
 	c.needHistory.fire()
 	c.needSubscribe.fire()
 	c.needReactions.fire()
 	c.needDelivery.fire()
-	if c.hasUnsentReads() {
+	if c.partial {
+		c.needCatchUp.fire()
+	} else if c.hasUnsentReads() {
 		c.needSync.fire()
 	}
 }
+
+// catchUp requests syncs with backoff until one is complete. It requests none during a flush in the background.
+func (c *Client) catchUp(ctx context.Context) error {
+	for failures := 0; ctx.Err() == nil && c.HasUnavailableChats().Get(); {
+		c.backOff(ctx, &failures)
+		c.mu.Lock()
+		if c.partial && !c.shouldPause() {
+			c.needSync.fire()
+		}
+		c.mu.Unlock()
+	}
+	return nil
+}
+
+// skipUnavailable wraps a task that runs after each sync. While catchUp retries, an unavailable chat does not count
+// as a failure, because the task's backoff would also delay the other chats.
+func (c *Client) skipUnavailable(task func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		err := task(ctx)
+		if isUnreachable(err) && c.HasUnavailableChats().Get() {
+			return nil
+		}
+		return err
+	}
+}
+
+// isBehind reports whether the cache may lack changes that no live event will deliver. c.mu must be held.
+func (c *Client) isBehind() bool { return c.status == Syncing || c.partial }
 
 // hasUnsentReads reports whether the server lacks a read marker. c.mu must be held.
 func (c *Client) hasUnsentReads() bool {
@@ -132,7 +167,7 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 	}
 	for _, raw := range change.Events {
 		e := decodeEvent(id, raw)
-		missedWhileOffline := c.hasSynced && c.status == Syncing && e.Seq > ch.through
+		missedWhileOffline := c.hasSynced && c.isBehind() && e.Seq > ch.through
 		if missedWhileOffline && !c.opts.RecoverEvents {
 			c.announce(e)
 		}
@@ -155,7 +190,7 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 	c.chatChanged(id)
 }
 
-func (c *Client) sendReadMarkers(ctx context.Context) error {
+func (c *Client) sendReadMarkers(ctx context.Context) (unreachable error) {
 	markers := map[uint64]uint64{}
 	c.mu.Lock()
 	for id, ch := range c.chats {
@@ -166,6 +201,10 @@ func (c *Client) sendReadMarkers(ctx context.Context) error {
 	c.mu.Unlock()
 	for id, seq := range markers {
 		_, err := Call(ctx, c, api.ReceiptsMarkRead, &api.MarkReadRequest{ConversationId: id, Seq: seq})
+		if isUnreachable(err) {
+			unreachable = err
+			continue
+		}
 		if shouldWait(err) || ctx.Err() != nil {
 			return err
 		}
@@ -176,5 +215,5 @@ func (c *Client) sendReadMarkers(ctx context.Context) error {
 		}
 		c.mu.Unlock()
 	}
-	return nil
+	return unreachable
 }

@@ -42,6 +42,7 @@ func (d *driver) state() object {
 	return object{
 		"user_id": c.UserID(), "status": status, "unread_count": c.UnreadCount().Get(), "chats": chats, "timelines": timelines,
 		"requests": requests, "outbox": outbox, "online": online, "errors": d.errors, "events": slices.Sorted(maps.Keys(d.events)),
+		"has_unavailable_chats": c.HasUnavailableChats().Get(),
 	}
 }
 
