@@ -377,3 +377,29 @@ test('a getToken that hangs is called again', async () => {
   await vi.advanceTimersByTimeAsync(45_000);
   expect(getToken).toHaveBeenCalledTimes(2);
 });
+
+test('a partial sync is retried with backoff, even if it repeats a reset', async () => {
+  const { kith, reply, sent } = await open({ backoff: { min: 4000, max: 4000 } });
+  const { dialogs } = syncPage(5);
+  kith.core.sync.scheduleSync();
+  await reply('Dialogs.Sync', { token: 'partial', partial: true, dialogs: [{ ...dialogs[0], reset: true }] });
+  await reply('Messages.History', { events: [message(5, 'first')] });
+  expect(kith.hasUnavailableChats.value).toBe(true);
+  expect(sent()).not.toContain('Dialogs.Sync');
+  await vi.advanceTimersByTimeAsync(4000);
+  await reply('Dialogs.Sync', syncPage(5));
+  expect(kith.hasUnavailableChats.value).toBe(false);
+  await kith.close();
+});
+
+test('a partial sync is not retried during a flush in the background', async () => {
+  const { kith, reply, sent } = await open({ backoff: { min: 1000, max: 1000 } });
+  await kith.send(1, 'keeps the client connected');
+  kith.core.sync.scheduleSync();
+  await reply('Dialogs.Sync', { token: 'partial', partial: true });
+  kith.setForeground(false);
+  await vi.advanceTimersByTimeAsync(1500);
+  expect(kith.status.value).toBe('online');
+  expect(sent()).not.toContain('Dialogs.Sync');
+  await kith.close();
+});

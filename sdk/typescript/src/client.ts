@@ -112,6 +112,11 @@ export class KithClient {
   readonly chats: ReadonlySignal<readonly Chat[]>;
   /** The number of unread messages, excluding muted and archived chats and message requests. */
   readonly unreadCount: ReadonlySignal<number>;
+  /**
+   * True while a part of the server's cluster is down. The affected chats keep their cached state, and messages to them
+   * stay in the outbox. The client catches up by itself.
+   */
+  readonly hasUnavailableChats: ReadonlySignal<boolean>;
   /** The commands that the server has not acknowledged. */
   readonly outbox: Outbox;
   /** The bytes sent so far by running `sendFile` uploads, by message ID. */
@@ -194,6 +199,7 @@ export class KithClient {
     );
     this.chats = observableList(() => listChats(core, sent), core.onError);
     this.unreadCount = observable(() => countUnread(this.chats.value), core.onError);
+    this.hasUnavailableChats = observable(() => core.sync.hasUnavailableChats.value, core.onError);
     this.outbox = createOutbox(core, stopped, Boolean(options.storage?.sharedName), flush, options.maxOutbox);
     this.events = { subscribe: core.sync.onEvent };
     this.timeline = createTimelines(core, sent, { onOpenDirect: deliveries.add, onRead: flush });

@@ -1,6 +1,6 @@
 import { effect, signal } from '@preact/signals-core';
 import type { Core } from './core.ts';
-import type { KithError } from './errors.ts';
+import { isUnreachable, type KithError } from './errors.ts';
 
 /** How long incoming messages are collected before their delivery is reported, in ms. */
 const reportDelay = 1000;
@@ -31,6 +31,7 @@ export function createDeliveryReports({ connection, store, sync, timers }: Core)
       try {
         if (seq) await connection.call('Receipts.MarkDelivered', { conversation_id: chat, seq });
       } catch (error) {
+        if (isUnreachable(error)) continue;
         if ((error as KithError).retryable) break;
       }
       if (seq) store.updateDialog(chat, (d) => ({ ...d, state: { ...d.state, delivered: seq } }));

@@ -33,6 +33,9 @@ export class KithError extends Error {
   }
 }
 
+/** isUnreachable reports whether a request needs a part of the cluster that is down. Other chats may still work. */
+export const isUnreachable = (error: unknown) => (error as KithError).reason === 'cluster_unreachable';
+
 /** fromProblem converts a server error to a KithError. */
 export const fromProblem = ({ code = '', detail = '', reason, params }: Problem) =>
   new KithError(code, detail, { reason, params });

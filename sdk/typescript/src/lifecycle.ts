@@ -20,16 +20,16 @@ interface LifecycleOptions {
 }
 
 export function createLifecycle(
-  { connection, outbox, timers }: Core,
+  { connection, outbox, sync, timers }: Core,
   { stayConnected, hasWork, saveCache }: LifecycleOptions,
 ) {
   const appCalls = signal(0);
-  let inBackground = false;
+  const { inBackground } = sync;
   let latestFlush = 0;
 
   function setForeground(foreground: boolean) {
-    const wasInBackground = inBackground;
-    inBackground = !foreground && !stayConnected;
+    const wasInBackground = inBackground.peek();
+    inBackground.value = !foreground && !stayConnected;
     if (foreground && wasInBackground) connection.resume();
     else if (foreground) connection.probe();
     else if (stayConnected) void saveCache();
@@ -38,14 +38,14 @@ export function createLifecycle(
 
   /** flush connects a client in the background until it has nothing to send. It does nothing in the foreground. */
   async function flush() {
-    if (!inBackground) return;
+    if (!inBackground.peek()) return;
     const id = ++latestFlush;
     if (connection.paused.peek()) connection.resume();
     else if (outbox.items.peek().some((item) => !item.error)) connection.probe(flushProbeTimeout);
     await saveCache(); // The system may suspend the app before the flush ends.
     await waitForWork();
     await timers.until(() => !appCalls.value);
-    if (!inBackground || id !== latestFlush) return;
+    if (!inBackground.peek() || id !== latestFlush) return;
     connection.pause();
     await saveCache();
   }
@@ -64,7 +64,7 @@ export function createLifecycle(
 
   /** whileConnected runs one of the app's calls. In the background, it connects until the call has ended. */
   async function whileConnected<T>(call: () => Promise<T>): Promise<T> {
-    if (!inBackground) return call();
+    if (!inBackground.peek()) return call();
     appCalls.value = appCalls.peek() + 1;
     void flush();
     try {

@@ -4,7 +4,7 @@
 import { batch, signal } from '@preact/signals-core';
 import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
-import type { KithError } from './errors.ts';
+import { isUnreachable, type KithError } from './errors.ts';
 import type { Method } from './methods.ts';
 import { isProtective, laneOf, reasonExpired, uploading, type EnqueueOptions, type OutboxItem } from './outbox-item.ts';
 import { retryDelay } from './timers.ts';
@@ -32,6 +32,8 @@ export interface OutboxPolicy {
   onSuccess?(item: OutboxItem, reply: unknown): void;
   /** Returns a changed item to send after a permanent error, or undefined to let the item fail. */
   amend?(item: OutboxItem, error: KithError): OutboxItem | undefined;
+  /** Called when an item must wait, because a part of the cluster is down. */
+  onUnreachable?(): void;
   /** Handles a failed item, whose `error` is set. The default keeps it in the outbox. */
   onFailure?(item: OutboxItem, error: KithError): void;
 }
@@ -166,6 +168,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
         failures = 0;
       } catch (thrown) {
         const error = thrown as KithError;
+        if (isUnreachable(error)) policy.onUnreachable?.();
         if (!error.retryable && !(policy.storeBeforeSend && error.code === 'storage')) markFailed(item, error);
         else if (error.code !== 'blocked' || !block(item)) await backOff(failures++);
       }

@@ -165,7 +165,7 @@ export function trackSentMessages({ connection, outbox, reactions, store, sync }
 
   effect(() => {
     // If a later connection has synced without the message, the server was restored from a backup.
-    const synced = connection.connected.value && !sync.catchingUp.value;
+    const synced = connection.connected.value && !sync.catchingUp.value && !sync.hasUnavailableChats.value;
     const waiting = acknowledged.value.filter(
       (sent) => sent.seq > sync.headOf(sent.chat) && !(synced && sent.connectionId < connectionId),
     );

@@ -1,6 +1,6 @@
 import type { Core } from './core.ts';
 import { readTo } from './dialog.ts';
-import type { KithError } from './errors.ts';
+import { isUnreachable, type KithError } from './errors.ts';
 import { isProtective } from './outbox-item.ts';
 
 /** How often read markers are sent, and how long to wait after a retryable error, in ms. */
@@ -14,6 +14,7 @@ export function createReadMarkers(core: Core, onViewed?: (conversation: number) 
   const { call, connected } = core.connection;
   const { dialogs, log, me, updateDialog } = core.store;
   let scheduled = false;
+  let cancelRetry: (() => void) | undefined;
 
   function schedule(delay = sendInterval) {
     if (!scheduled) core.timers.after(delay, send);
@@ -26,6 +27,7 @@ export function createReadMarkers(core: Core, onViewed?: (conversation: number) 
     // Wait for the sync, because a server restore can reassign seqs, and for pending privacy changes.
     if (core.sync.catchingUp.value || core.outbox.items.value.some((item) => !item.error && isProtective(item)))
       return schedule();
+    let hasSkipped = false;
     for (const [conversation_id, { pendingRead: seq, info }] of dialogs.value) {
       if (!seq) continue;
       try {
@@ -38,10 +40,16 @@ export function createReadMarkers(core: Core, onViewed?: (conversation: number) 
           onViewed?.(conversation_id);
         }
       } catch (error) {
+        if (isUnreachable(error)) {
+          hasSkipped = true;
+          continue;
+        }
         if ((error as KithError).retryable) return connected.value ? schedule(retryAfter) : undefined;
       }
       updateDialog(conversation_id, (d) => (d.pendingRead === seq ? { ...d, pendingRead: 0 } : d));
     }
+    cancelRetry?.();
+    if (hasSkipped) cancelRetry = core.timers.after(retryAfter, schedule); // New markers must not wait this long.
   }
 
   core.sync.onEvent(({ type }) => type === 'Connected' && schedule());

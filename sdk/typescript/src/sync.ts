@@ -23,6 +23,7 @@ import {
 import type { OutboxQueue } from './outbox-queue.ts';
 import type { People, Person } from './people.ts';
 import { isQuiet, withoutContent, type DetachedLog, type Store, type StoredLog } from './store.ts';
+import { retryDelay } from './timers.ts';
 import type { Event, SyncedDialog } from './types.ts';
 
 /** SyncEvent is the value passed to onEvent listeners: a server event or a Connected notification. */
@@ -385,6 +386,34 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   /** Retry delay after a transient error, in ms. */
   const retryAfter = Math.min(5000, ctx.backoff?.max ?? Infinity);
 
+  /** hasUnavailableChats is true if the latest sync skipped chats, because a part of the cluster is down. */
+  const hasUnavailableChats = signal(false);
+
+  /** inBackground is true while the client connects only to send. It then does not retry a partial sync. */
+  const inBackground = signal(false);
+
+  let partialRetries = 0;
+  let cancelPartialRetry: (() => void) | undefined;
+
+  outbox.policy.onUnreachable = () => {
+    if (!hasUnavailableChats.value) scheduleSync();
+  };
+
+  /** setPartial records how a sync ended. After a partial one, it syncs again with backoff. */
+  function setPartial(partial: boolean) {
+    if (hasUnavailableChats.value && !partial) hooks.onMissedEvents?.(); // The encryption engine has its own token.
+    hasUnavailableChats.value = partial;
+    cancelPartialRetry?.();
+    if (!partial) {
+      partialRetries = 0;
+      return;
+    }
+    cancelPartialRetry = timers.after(retryDelay(partialRetries, ctx.backoff), () => {
+      partialRetries++;
+      if (!inBackground.value) scheduleSync();
+    });
+  }
+
   /** synchronize fetches all missed changes. If a sync is already running, it schedules another pass. */
   function synchronize(): Promise<void> {
     syncRequested = true;
@@ -412,13 +441,16 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
 
   async function fetchPages() {
     if (!token.value && !dialogs.value.size) await fetchFirstChats();
+    let hasPrefetched = false;
     for (let wasReset = false; ; ) {
       // `wasReset` is set once the server signals a reset, which invalidates the whole cache.
       const page = await call('Dialogs.Sync', { token: token.value, people: true });
       wasReset ||= Boolean(page.reset);
       for (const d of page.dialogs ?? [])
-        if ((d.reset || wasReset) && openChats.has(d.dialog!.conversation_id!) && !d.dialog!.info?.encrypted)
+        if ((d.reset || wasReset) && openChats.has(d.dialog!.conversation_id!) && !d.dialog!.info?.encrypted) {
           await prefetchLatest(d);
+          hasPrefetched = true;
+        }
       batch(() => {
         if (page.reset) reset();
         replacePeople(page.people);
@@ -426,7 +458,10 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
         paging.value = Boolean(page.more);
         token.value = page.token ?? '';
       });
-      if (!page.more) return;
+      if (page.more) continue;
+      // Pick up the changes made during a prefetch. A partial sync waits for its retry, which may repeat the reset.
+      if (hasPrefetched && !page.partial) syncRequested = true;
+      return setPartial(Boolean(page.partial));
     }
   }
 
@@ -439,7 +474,6 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       if (error.retryable) throw error;
     });
     [d.reset, d.events] = [true, newest?.events];
-    syncRequested = true; // Sync again to pick up changes made during this fetch.
   }
 
   /**
@@ -591,6 +625,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     load,
     connect,
     catchingUp,
+    hasUnavailableChats,
+    inBackground,
     hasSynced,
     headOf,
     onEvent,

@@ -76,6 +76,7 @@ const commands = {
   state: () => ({
     user_id: kith.userId,
     status: kith.status.value,
+    has_unavailable_chats: kith.hasUnavailableChats.value,
     unread_count: kith.unreadCount.value,
     chats: kith.chats.value.map((c) => ({
       id: c.id,
