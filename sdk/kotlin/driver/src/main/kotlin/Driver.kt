@@ -161,6 +161,7 @@ private class Session {
         "outbox" to client.outbox.items.value.map {
             mapOf("id" to it.id, "status" to it.status.name.lowercase(), "error" to it.error?.let(::describe))
         },
+        "has_unavailable_chats" to client.hasUnavailableChats.value,
         "unread_count" to client.unreadCount.value,
         "chats" to client.chats.value.map {
             mapOf("id" to it.id, "title" to it.title, "unread" to it.unread, "last_text" to it.lastMessage?.text, "encrypted" to it.encrypted)

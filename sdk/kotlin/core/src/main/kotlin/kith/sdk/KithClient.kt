@@ -113,6 +113,12 @@ class KithClient private constructor(
     /** The total of unread messages, except in muted, archived and hidden chats and in message requests. */
     val unreadCount: StateFlow<Int> = unreadState.asStateFlow()
 
+    /**
+     * True while a part of the server's cluster is down. The affected chats keep their cached state, and messages to them stay in
+     * the outbox. The client catches up by itself, and its [status] stays [Status.ONLINE].
+     */
+    val hasUnavailableChats: StateFlow<Boolean> = sync.hasUnavailableChats.asStateFlow()
+
     /** Live events and signals. Events are missed while offline, and by a collector that is over 1,000 events behind. */
     val events: SharedFlow<KithEvent> = eventStream.asSharedFlow()
 

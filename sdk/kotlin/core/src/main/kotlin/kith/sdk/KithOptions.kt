@@ -37,9 +37,12 @@ data class DeviceInfo(val model: String = "", val os: String = "", val app: Stri
 internal class Backoff(private val options: KithOptions) {
     private var next = options.minBackoff
 
-    suspend fun pause() {
-        delay(next * Random.nextDouble(0.5, 1.0))
+    suspend fun pause() = delay(nextDelay())
+
+    fun nextDelay(): Duration {
+        val jittered = next * Random.nextDouble(0.5, 1.0)
         next = minOf(next * 2, options.maxBackoff)
+        return jittered
     }
 
     fun reset() {

@@ -222,6 +222,7 @@ class Outbox internal constructor(private val client: KithClient) {
                 backoff.reset()
             } catch (e: KithError) {
                 currentCoroutineContext().ensureActive() // After a restart, another sender has taken over.
+                if (e.isUnreachable && !client.hasUnavailableChats.value) client.sync.request()
                 when {
                     e.code == KithError.OFFLINE && client.status.value !in CONNECTED -> continue // The connection has its own backoff.
                     e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()

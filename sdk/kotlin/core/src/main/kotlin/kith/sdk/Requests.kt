@@ -15,6 +15,9 @@ import kith.api.v1.RosterRequest
 /** The error codes of a query about a chat or a feature that is unavailable to the user. */
 internal val NO_ACCESS = setOf("not_found", "denied", "unsupported")
 
+/** Whether the request needs a part of the cluster that is down. Other chats may still work. */
+internal val KithError.isUnreachable get() = reason == "cluster_unreachable"
+
 internal fun randomId() = UUID.randomUUID().toString().replace("-", "")
 
 /** An encoded request. It gets a random request ID if its method accepts one and the caller set none. */

@@ -22,6 +22,7 @@ import kith.api.v1.PersonItem
 import kith.api.v1.ReactionCountsChanged
 import kith.api.v1.ReadMoved
 import kith.api.v1.SyncRequest
+import kith.api.v1.SyncResponse
 import kith.api.v1.Typed
 import kotlin.time.Duration
 import kotlin.time.Duration.Companion.milliseconds
@@ -29,6 +30,7 @@ import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.channels.Channel
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
 
@@ -42,8 +44,11 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
     /** The chat events since the running sync began, or null between syncs. Its pages may predate them. */
     private var received: MutableList<Pair<Long, Event>>? = null
 
-    /** The users whose cards have changed. */
+    /** The users whose cards have changed, or were unavailable. */
     private val stalePeers = HashSet<String>()
+
+    /** Whether the latest sync skipped chats, because a part of the cluster is down. */
+    val hasUnavailableChats = MutableStateFlow(false)
 
     /** Schedules a sync. Requests are coalesced. */
     fun request() {
@@ -122,6 +127,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
 
     private suspend fun run() {
         val backoff = Backoff(client.options)
+        val catchUp = Backoff(client.options)
         while (true) {
             try {
                 sync()
@@ -133,7 +139,14 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
                 continue
             }
             delay(MIN_INTERVAL)
-            withTimeoutOrNull(if (cache.chats.any { it.dialog.info.large }) POLL_INTERVAL else Duration.INFINITE) { requests.receive() }
+            val isIncomplete = hasUnavailableChats.value || stalePeers.isNotEmpty()
+            if (!isIncomplete) catchUp.reset()
+            val timeout = when {
+                isIncomplete && !client.lifecycle.isOnDemand -> catchUp.nextDelay()
+                cache.chats.any { it.dialog.info.large } -> POLL_INTERVAL
+                else -> Duration.INFINITE
+            }
+            withTimeoutOrNull(timeout) { requests.receive() }
         }
     }
 
@@ -143,21 +156,26 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         val acknowledged = client.outbox.acknowledged()
         val events = ArrayList<Pair<Long, Event>>().also { received = it }
         var complete: Boolean
+        var skippedChats: Boolean
         do {
-            fetchPage()
+            skippedChats = fetchPage().partial
             complete = events.count { (chatId, event) -> !apply(chatId, event) } == 0
         } while (cache.position.partial)
         received = null
         if (!complete) request()
-        client.outbox.settle(acknowledged)
+        // An unavailable chat's cache may still lack its acknowledged messages.
+        client.outbox.settle(acknowledged.filter { !skippedChats || cache[it.chatId] == null })
         client.store.flush()
-        client.guard.onSynced()
+        if (!skippedChats) client.guard.onSynced()
+        hasUnavailableChats.value = skippedChats
         client.setStatus(Status.ONLINE)
     }
 
-    private suspend fun fetchPage() {
+    private suspend fun fetchPage(): SyncResponse {
         val request = SyncRequest.newBuilder().setToken(cache.position.syncToken).setPeople(true).setEvents(EVENTS_PER_CHAT)
-        cache.applySync(client.connection.call(Api.Dialogs.sync(), request.build()), client.userId)
+        val page = client.connection.call(Api.Dialogs.sync(), request.build())
+        cache.applySync(page, client.userId)
+        return page
     }
 
     /** Fetches the cards that have changed, or that did not fit into a sync page. */
@@ -166,7 +184,12 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         stalePeers.clear()
         for (batch in chats.chunked(PEOPLE_PER_REQUEST)) {
             val request = GetPeopleRequest.newBuilder().addAllUserIds(batch.map { it.dialog.peer }.distinct()).build()
-            client.connection.call(Api.People.get(), request).peopleList.forEach(::updatePeer)
+            try {
+                client.connection.call(Api.People.get(), request).peopleList.forEach(::updatePeer)
+            } catch (e: KithError) {
+                if (!e.isUnreachable) throw e
+                stalePeers += request.userIdsList
+            }
         }
     }
 
@@ -175,25 +198,28 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         client.awaitOnline()
         while (true) {
             try {
-                for (chat in cache.chats.toList()) reportDelivery(chat)
-                backoff.reset()
-                deliveries.receive()
+                val unavailable = cache.chats.toList().count { !reportDelivery(it) }
+                if (unavailable == 0) backoff.reset()
+                withTimeoutOrNull(if (unavailable == 0) Duration.INFINITE else backoff.nextDelay()) { deliveries.receive() }
             } catch (_: KithError) {
                 backoff.pause()
             }
         }
     }
 
-    private suspend fun reportDelivery(chat: CachedChat) {
-        val seq = chat.unreportedDelivery() ?: return
+    /** Returns false if the chat is unavailable. */
+    private suspend fun reportDelivery(chat: CachedChat): Boolean {
+        val seq = chat.unreportedDelivery() ?: return true
         try {
             client.connection.call(Api.Receipts.markDelivered(), MarkDeliveredRequest.newBuilder().setConversationId(chat.id).setSeq(seq).build())
         } catch (e: KithError) {
+            if (e.isUnreachable) return false
             if (e.retryable) throw e
         }
         chat.updateState { delivered = maxOf(delivered, seq) }
         cache.changed(chat)
         delay(MIN_INTERVAL)
+        return true
     }
 
     private fun updateCounts(chat: CachedChat, signal: ReactionCountsChanged) {
