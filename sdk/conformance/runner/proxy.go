@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,7 @@ type fault struct {
 	Method  string // An API method, "upload", "download" or "token".
 	Action  string
 	Code    string // For reject.
+	Reason  string // For reject. The default is a reason that no SDK knows.
 	Bytes   int    // For interrupt: the number of uploaded bytes to let through.
 	Always  bool
 	Offline bool // Stay offline after the cut.
@@ -44,7 +46,7 @@ type fault struct {
 }
 
 func (f *fault) problem() string {
-	return encode(object{"code": f.Code, "reason": "future_reason", "params": object{"limit": "5"}, "detail": "injected by the proxy"})
+	return encode(object{"code": f.Code, "reason": cmp.Or(f.Reason, "future_reason"), "params": object{"limit": "5"}, "detail": "injected by the proxy"})
 }
 
 // proxy injects faults into the calls of one device. It also plays the app's backend, which issues tokens.
@@ -65,7 +67,8 @@ type proxy struct {
 	repaired    chan struct{} // Closed to release the held replies.
 	counts      map[string]int
 	tokenTTL    time.Duration
-	shortExpiry time.Time // When the last short-lived token expires.
+	shortExpiry time.Time       // When the last short-lived token expires.
+	unavailable map[chatID]bool // The chats of the current outage. The map is replaced, never modified.
 }
 
 func newProxy(s *server, t *trace) *proxy {

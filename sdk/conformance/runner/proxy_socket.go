@@ -21,6 +21,7 @@ type socket struct {
 	client, origin *websocket.Conn
 	isJSON         bool
 	methods        sync.Map // The methods of unanswered commands, by ID.
+	syncTokens     sync.Map // The tokens of unanswered syncs, by ID.
 	lastPing       atomic.Pointer[time.Time]
 
 	writing sync.Mutex // Guards batch and writes to client.
@@ -103,8 +104,15 @@ func (s *socket) onCommand(frame []byte) error {
 		default:
 		}
 	}
-	switch f := s.fire(method, dropRequest, reject); {
+	f := s.fire(method, dropRequest, reject)
+	if f == nil && s.isUnavailable(method, command.Rpc.GetData()) {
+		f = &fault{Action: reject, Code: "overloaded", Reason: "cluster_unreachable"}
+	}
+	switch {
 	case f == nil:
+		if method == syncMethod {
+			frame = s.unwrapToken(&command)
+		}
 		s.methods.Store(command.Id, method)
 		_ = s.write(s.origin, s.appendFrame(nil, frame)) // The reader of origin handles a closed connection.
 		return nil
@@ -123,6 +131,9 @@ func (s *socket) onReply(frame []byte) error {
 	}
 	stored, _ := s.methods.LoadAndDelete(reply.Id)
 	method, _ := stored.(string)
+	if token, ok := s.syncTokens.LoadAndDelete(reply.Id); ok && reply.Rpc != nil && len(s.outage()) > 0 {
+		frame = s.partialFrame(&reply, token.(string))
+	}
 	if s.isNewer() && (reply.Id != 0 || reply.Push != nil) {
 		frame = s.newerFrame(&reply, method)
 	}
@@ -198,11 +209,11 @@ func (s *socket) decode(frame []byte, into interface{ UnmarshalVT([]byte) error 
 	return into.UnmarshalVT(frame)
 }
 
-func (s *socket) encode(reply *protocol.Reply) []byte {
+func (s *socket) encode(message interface{ MarshalVT() ([]byte, error) }) []byte {
 	if s.isJSON {
-		return []byte(encode(reply))
+		return []byte(encode(message))
 	}
-	frame, err := reply.MarshalVT()
+	frame, err := message.MarshalVT()
 	if err != nil {
 		panic(err)
 	}

@@ -45,18 +45,19 @@ var driverOps = map[string]bool{
 
 // actions run once.
 var actions = map[string]stepFunc{
-	"open":      (*run).openClient,
-	"start":     (*run).startClient,
-	"watch":     (*run).watch,
-	"send":      (*run).send,
-	"send_file": (*run).sendFile,
-	"download":  (*run).download,
-	"damage":    (*run).damage,
-	"kill":      infallible(func(r *run, _ arguments) { r.kill() }),
-	"suspend":   func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "STOP") },
-	"resume":    func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "CONT") },
-	"synced":    func(r *run, _ arguments) (object, error) { return nil, r.awaitSynced(r.ctx) },
-	"read_all":  func(r *run, a arguments) (object, error) { return nil, r.readAll(r.ctx, a.Chat) },
+	"open":           (*run).openClient,
+	"start":          (*run).startClient,
+	"watch":          (*run).watch,
+	"send":           (*run).send,
+	"send_to_groups": (*run).sendToGroups,
+	"send_file":      (*run).sendFile,
+	"download":       (*run).download,
+	"damage":         (*run).damage,
+	"kill":           infallible(func(r *run, _ arguments) { r.kill() }),
+	"suspend":        func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "STOP") },
+	"resume":         func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "CONT") },
+	"synced":         func(r *run, _ arguments) (object, error) { return nil, r.awaitSynced(r.ctx) },
+	"read_all":       func(r *run, a arguments) (object, error) { return nil, r.readAll(r.ctx, a.Chat) },
 
 	"server":         (*run).callServer,
 	"connect":        (*run).connect,
@@ -78,6 +79,8 @@ var actions = map[string]stepFunc{
 	"repair":        infallible(func(r *run, _ arguments) { r.proxy.repair() }),
 	"reset_traffic": infallible(func(r *run, _ arguments) { r.proxy.locked(func() { clear(r.proxy.counts) }) }),
 	"newer_server":  infallible(func(r *run, _ arguments) { r.proxy.locked(func() { r.proxy.newer = true }) }),
+	"outage":        (*run).startOutage,
+	"end_outage":    infallible(func(r *run, _ arguments) { r.proxy.setOutage(nil) }),
 	"short_tokens":  infallible(func(r *run, a arguments) { r.proxy.locked(func() { r.proxy.tokenTTL = a.duration() }) }),
 	"expire_tokens": infallible((*run).expireTokens),
 	"wait":          infallible(func(_ *run, a arguments) { time.Sleep(a.duration()) }),
@@ -167,6 +170,34 @@ func (r *run) send(a arguments) (object, error) {
 		result["count"] = i + 1
 	}
 	return result, nil
+}
+
+func (r *run) sendToGroups(a arguments) (object, error) {
+	groups, err := r.groupsNamed(a.Name)
+	for a.Chat = range groups {
+		if _, err := r.send(a); err != nil {
+			return nil, err
+		}
+	}
+	return nil, err
+}
+
+func (r *run) startOutage(a arguments) (object, error) {
+	groups, err := r.groupsNamed(a.Name)
+	r.proxy.setOutage(groups)
+	return nil, err
+}
+
+// groupsNamed returns the user's groups that have a name.
+func (r *run) groupsNamed(name string) (map[chatID]bool, error) {
+	chats, _, err := r.server.chats(r.ctx, r.user)
+	groups := map[chatID]bool{}
+	for _, c := range chats {
+		if c.Title == name {
+			groups[c.ID] = true
+		}
+	}
+	return groups, err
 }
 
 func (r *run) sendFile(a arguments) (object, error) {

@@ -5,6 +5,10 @@ requirements:
   S4: After the server is restored from a backup, the client drops its cache and keeps its outbox.
   S5: Unknown fields, enum values, events, signals and error reasons are tolerated. An unknown event advances the position.
   S6: A message with an unknown content type stays in the timeline, with an empty text.
+  S7: >-
+    After a partial sync, the client stores the token, keeps the omitted chats, and reports that chats are unavailable. It syncs
+    again with backoff until a sync is complete, and tolerates repeated changes.
+  S8: Messages and read markers for unavailable chats wait, and do not delay those of other chats.
 
 scenarios:
   - name: reconnect
@@ -109,6 +113,43 @@ scenarios:
       - repair
       - start
       - expect: {messages: [kept, new#1, new#2, new#3, queued]}
+
+  - name: unavailable-chats
+    checks: [S7, S8]
+    steps:
+      - group: {name: Down, count: 17, as: down} # More chats than the Go SDK sends to at once.
+      - post: {chat: $down.chat, text: known}
+      - start
+      - watch: {chat: $down.chat}
+      - synced
+      - offline
+      - post: {chat: $down.chat, text: missed}
+      - post: {text: a, count: 2} # Each partial sync repeats these messages.
+      - group: {name: New, as: new} # Each partial sync resets this chat.
+      - post: {chat: $new.chat, text: hello}
+      - outage: {name: Down}
+      - repair
+      - expect: {status: online, has_unavailable_chats: true, messages: [a#1, a#2], chats: {length: 19}}
+      - watch: {chat: $new.chat}
+      - expect_traffic: {partial_tokens: {at_least: 3}}
+      - measure_rate: {method: Dialogs.Sync, want: {per_second: {at_most: 20}}}
+      - expect: {chat: $new.chat, messages: [hello]}
+      - expect: {chat: $down.chat, messages: [known], unread_count: 4}
+      - end_outage # No event prompts the next sync.
+      - expect: {chat: $down.chat, has_unavailable_chats: false, messages: [known, missed]}
+      - synced
+      - outage: {name: Down}
+      - send_to_groups: {name: Down, text: queued}
+      - expect: {has_unavailable_chats: true}
+      - mark_read: {chat: $down.chat}
+      - mark_read: {chat: $new.chat}
+      - expect_server: {method: Dialogs.List, user: $ann, request: {totals: true}, want: {totals: {unread: 4}}}
+      - send: {text: a#3}
+      - expect_history: {messages: [a#1, a#2, a#3]}
+      - expect: {chat: $down.chat, messages: [known, missed, queued (pending)]}
+      - end_outage
+      - expect: {has_unavailable_chats: false, outbox: [], errors: []}
+      - synced
 
   - name: newer-server
     checks: [S5]
