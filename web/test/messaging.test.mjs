@@ -174,6 +174,34 @@ browserTest('a slow sync shows a banner, and outlasts the five-second timeout of
   await ann.page.getByText('Updating…').waitFor({ state: 'detached' });
 });
 
+browserTest('a partial sync keeps the chats, and shows a banner until the client has caught up', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  await bob.says(talk, 'before the outage');
+  await ann.page.reload(); // After the reload, the chat is in the device's cache.
+  await ann.row('before the outage').waitFor();
+  await ann.closesPage();
+  await bob.says(talk, 'missed');
+  let isDown = true;
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    const server = socket.connectToServer();
+    socket.onMessage((sent) => {
+      for (const line of sent.split('\n')) {
+        const { id, rpc } = JSON.parse(line);
+        if (!isDown || rpc?.method !== 'Dialogs.Sync') server.send(line);
+        else socket.send(JSON.stringify({ id, rpc: { data: { token: rpc.data.token, partial: true } } }));
+      }
+    });
+  });
+  await ann.opensApp();
+  const banner = ann.page.getByRole('status').filter({ hasText: 'Some chats are unavailable' });
+  await banner.waitFor();
+  await ann.row('before the outage').waitFor();
+  await fixture.screenshot(ann, 'unavailable');
+  isDown = false;
+  await ann.row('missed').waitFor();
+  await banner.waitFor({ state: 'detached' });
+});
+
 browserTest('a dead socket is replaced when the network or the page returns', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
   const sockets = [];

@@ -4,16 +4,22 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { makesMessage, outbox, lastError, droppedCount } from '../store/outbox.ts';
-import { catchingUp } from '../store/sync.ts';
+import { catchingUp, hasUnavailableChats } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 
 /** Delay in ms before the banner appears, so that brief disconnects and ordinary syncs go unnoticed. */
-const delays = { offline: 2000, updating: 4000 };
+const delays = { offline: 2000, updating: 4000, someChatsUnavailable: 2000 };
+
+function currentStatus(): keyof typeof delays | undefined {
+  if (!connected.value) return 'offline';
+  if (hasUnavailableChats.value) return 'someChatsUnavailable';
+  return catchingUp.value ? 'updating' : undefined;
+}
 
 export function StatusBanner() {
-  const status = !connected.value ? 'offline' : catchingUp.value ? 'updating' : undefined;
+  const status = currentStatus();
   const shown = useSignal<typeof status>(undefined);
   useEffect(() => {
     shown.value = undefined;

@@ -17,6 +17,7 @@ export const en = {
   yourProfile: (name: string) => `${name}, your profile`,
   offline: 'You’re offline.',
   updating: 'Updating… Some messages may be missing.',
+  someChatsUnavailable: 'Some chats are unavailable.',
   waiting: plural('en', { one: '# message waiting to send.', other: '# messages waiting to send.' }),
   notLoaded: 'Couldn’t load this page',
   notLoadedWhy: 'Check your connection and try again.',

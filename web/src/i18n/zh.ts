@@ -18,6 +18,7 @@ export const zh: Text = {
   yourProfile: (name) => `${name}，你的资料`,
   offline: '未连接网络。',
   updating: '正在更新… 部分消息可能尚未加载。',
+  someChatsUnavailable: '部分聊天暂时不可用。',
   waiting: count('# 条消息等待发送。'),
   notLoaded: '无法加载此页面',
   notLoadedWhy: '请检查网络后重试。',

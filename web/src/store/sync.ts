@@ -16,6 +16,7 @@ import { upgradeDialog } from './upgrade.ts';
 export { pageSize, type DetachedLog, type SyncEvent } from '@kith/sdk/core';
 export const { catchingUp, hasSynced, invalidate, onEvent, scheduleSync, trackConversation, watchConversation } =
   core.sync;
+export const { hasUnavailableChats } = core.sync;
 export const { dropConversation } = core.store;
 export const { fetchProfiles } = core.people;
 export const { reactions } = core;

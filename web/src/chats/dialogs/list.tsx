@@ -19,7 +19,7 @@ import {
 import { archived, chats, me, nameOf, person, requests } from '../../store/state.ts';
 import type { Message } from '@kith/sdk/log';
 import { pending } from '../../store/outbox.ts';
-import { hasSynced } from '../../store/sync.ts';
+import { hasSynced, hasUnavailableChats } from '../../store/sync.ts';
 import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
 import { invitations } from '../../store/invitations.ts';
 import { rovingTabIndex, focusComposer, focusList } from '../../ui/keyboard.ts';
@@ -259,7 +259,9 @@ export async function openNewChat(group = false) {
 
 function EmptyList({ some }: { some: boolean }) {
   if (!some)
-    return hasSynced() ? <Lazy load={() => import('../../users/start/get-started.tsx')} name="GetStarted" /> : null;
+    return hasSynced() && !hasUnavailableChats.value ? (
+      <Lazy load={() => import('../../users/start/get-started.tsx')} name="GetStarted" />
+    ) : null;
   return (
     <div class="empty-state grow">
       <Icon name="chats" />
