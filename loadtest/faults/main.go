@@ -11,6 +11,8 @@
 // Additional clients send and read over HTTP, and Porcupine checks that their history is linearizable.
 //
 // With -sets, the cluster first grows by splitting under load, and each fault then targets a random replica set.
+//
+// With -upgrade-from, the cluster starts with an older binary, and is upgraded one process at a time under load.
 package main
 
 import (
@@ -44,6 +46,7 @@ var (
 	gatewayCount = flag.Int("gateways", 0, "number of gateways, 0 or at least 2; users then connect only to them")
 	setCount     = flag.Int("sets", 1, "number of replica sets to grow to: 1, 2, 4 or 8; several sets imply at least 2 gateways")
 	splitKills   = flag.Int("split-kills", 0, "instead of injecting faults, grow new clusters until this many splits were interrupted by a kill")
+	upgradeFrom  = flag.String("upgrade-from", "", "older Kith binary to start with; before the faults, each process is upgraded to -kith")
 	mutantName   = flag.String("mutant", "", "mutant to activate in a -kith built with -tags mutants; succeed only if Porcupine rejects a history")
 	inside       = flag.String("inside", "", "internal: working directory of the re-executed process")
 )
@@ -167,6 +170,9 @@ func run(ctx context.Context) (err error) {
 	}
 	t := tally{began: time.Now(), of: map[string][]*injection{}}
 	err = s.grow(&t)
+	if err == nil && *upgradeFrom != "" {
+		err = s.upgrade(&t)
+	}
 	for first := 1; first <= *count && err == nil; first += compareEvery {
 		err = s.runRound(deck, first, min(first+compareEvery-1, *count), &t)
 	}

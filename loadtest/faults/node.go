@@ -46,6 +46,7 @@ type node struct {
 	disk           string // where the image is mounted
 	invitation     string
 	gateway        bool
+	upgraded       bool              // see binary
 	shards         entity.ShardRange // the shards that the node must own
 
 	process *exec.Cmd // nil while stopped
@@ -102,7 +103,7 @@ func (n *node) start() {
 	} else if n.invitation != "" {
 		own = append(own, "cluster.listen="+n.ip+":"+clusterPort, "cluster.join="+n.invitation)
 	}
-	args := slices.Concat([]string{"--net=" + n.network, *program}, command,
+	args := slices.Concat([]string{"--net=" + n.network, n.binary()}, command,
 		[]string{"--json", "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort})
 	for _, setting := range slices.Concat(own, settings, n.testbed.bucket) {
 		args = append(args, "--set", setting)
