@@ -8,7 +8,7 @@ import (
 	"github.com/centrifugal/protocol"
 	"google.golang.org/protobuf/proto"
 
-	"kith.example/sdk/go/api"
+	"kith/actors/pb"
 )
 
 // To imitate a replica set that is down, the proxy rejects the requests for its chats, and removes them from syncs.
@@ -24,10 +24,10 @@ var chatRequests = map[string]interface {
 	proto.Message
 	GetConversationId() uint64
 }{
-	"Messages.Send":     &api.SendRequest{},
-	"Messages.History":  &api.HistoryRequest{},
-	"Receipts.MarkRead": &api.MarkReadRequest{},
-	"Encryption.Roster": &api.RosterRequest{},
+	"Messages.Send":     &pb.SendRequest{},
+	"Messages.History":  &pb.HistoryRequest{},
+	"Receipts.MarkRead": &pb.MarkReadRequest{},
+	"Encryption.Roster": &pb.RosterRequest{},
 }
 
 func (p *proxy) setOutage(chats map[chatID]bool) { p.locked(func() { p.unavailable = chats }) }
@@ -68,7 +68,7 @@ func (s *socket) unwrapToken(command *protocol.Command) []byte {
 			request["token"] = unwrap(token)
 		})
 	} else {
-		command.Rpc.Data = rewriteProto(command.Rpc.Data, &api.SyncRequest{}, func(request *api.SyncRequest) {
+		command.Rpc.Data = rewriteProto(command.Rpc.Data, &pb.SyncRequest{}, func(request *pb.SyncRequest) {
 			request.Token = unwrap(request.Token)
 		})
 	}
@@ -88,8 +88,8 @@ func (s *socket) partialFrame(reply *protocol.Reply, token string) []byte {
 			page["partial"] = true
 		})
 	} else {
-		reply.Rpc.Data = rewriteProto(reply.Rpc.Data, &api.SyncResponse{}, func(page *api.SyncResponse) {
-			page.Dialogs = slices.DeleteFunc(page.Dialogs, func(d *api.SyncedDialog) bool {
+		reply.Rpc.Data = rewriteProto(reply.Rpc.Data, &pb.SyncResponse{}, func(page *pb.SyncResponse) {
+			page.Dialogs = slices.DeleteFunc(page.Dialogs, func(d *pb.SyncedDialog) bool {
 				return chats[chatID(d.Dialog.GetConversationId())]
 			})
 			page.Token = partialToken + token
