@@ -40,6 +40,10 @@ type Heartbeat struct {
 	Feed    string   `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
 	Seeds   []string `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
 
+	// ListsOnSubscribe means that the sender reports the users of other sets again before each subscription. Older
+	// versions report them to every node instead.
+	ListsOnSubscribe bool `json:"lists_on_subscribe,omitempty"`
+
 	Tenants host.TenantState `json:"tenants,omitzero"` // only from a leader, and only with several sets
 
 	NodeInfo
@@ -60,7 +64,20 @@ type NodeInfo struct {
 	FreeBytes   uint64    `json:"free_bytes"`
 	Backup      time.Time `json:"backup,omitzero"` // time of the last backup
 	Load        Load      `json:"load,omitzero"`
+
+	Files             FileLocation `json:"files,omitempty"`               // empty on an older node
+	LacksRelayAddress bool         `json:"lacks_relay_address,omitempty"` // the node needs calls.public_address
 }
+
+// FileLocation is where a node keeps uploaded files.
+type FileLocation string
+
+// Values of FileLocation. With FilesMoving, the node uses S3, but older files are still on its disk.
+const (
+	FilesOnDisk FileLocation = "disk"
+	FilesMoving FileLocation = "moving"
+	FilesInS3   FileLocation = "s3"
+)
 
 // receivedHeartbeat is a peer's latest heartbeat and its time of arrival.
 type receivedHeartbeat struct {
