@@ -36,6 +36,7 @@ func (tb *testbed) upgrade(t *tally) error {
 	}
 	if tb.syncer != nil {
 		tb.syncer.check(points...)
+		tb.roamer.check()
 	}
 	if err := cmp.Or(h.check(*inside, t), tb.compare()); err != nil {
 		return fmt.Errorf("after the upgrade: %w", err)
