@@ -2,13 +2,12 @@ package main
 
 import (
 	"encoding/json"
+	"iter"
 	"slices"
 	"strings"
 
 	"github.com/centrifugal/protocol"
-	"google.golang.org/protobuf/proto"
-
-	"kith/actors/pb"
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // To imitate a replica set that is down, the proxy rejects the requests for its chats, and removes them from syncs.
@@ -19,15 +18,19 @@ const (
 	partialToken = "partial." // The prefix of a wrapped token.
 )
 
-// chatRequests has the methods that fail for an unavailable chat, and their requests.
-var chatRequests = map[string]interface {
-	proto.Message
-	GetConversationId() uint64
-}{
-	"Messages.Send":     &pb.SendRequest{},
-	"Messages.History":  &pb.HistoryRequest{},
-	"Receipts.MarkRead": &pb.MarkReadRequest{},
-	"Encryption.Roster": &pb.RosterRequest{},
+// The numbers of the protobuf fields that an outage reads or changes.
+const (
+	requestTokenField = 1 // in SyncRequest
+	pageTokenField    = 1 // in SyncResponse
+	pageDialogsField  = 4
+	pagePartialField  = 6
+	syncedDialogField = 1 // in SyncedDialog
+	dialogChatField   = 1 // in DialogItem
+)
+
+// chatFields has the methods that fail for an unavailable chat, and the numbers of their conversation_id fields.
+var chatFields = map[string]protowire.Number{
+	"Messages.Send": 1, "Messages.History": 1, "Receipts.MarkRead": 1, "Encryption.Roster": 1,
 }
 
 func (p *proxy) setOutage(chats map[chatID]bool) { p.locked(func() { p.unavailable = chats }) }
@@ -41,15 +44,14 @@ func (p *proxy) outage() map[chatID]bool {
 // isUnavailable reports whether a request needs a chat of the current outage.
 func (s *socket) isUnavailable(method string, data []byte) bool {
 	chats := s.outage()
-	prototype := chatRequests[method]
-	if len(chats) == 0 || prototype == nil {
+	field, ok := chatFields[method]
+	if len(chats) == 0 || !ok {
 		return false
 	}
 	if s.isJSON {
 		return chats[chatOfJSON(data)]
 	}
-	request := proto.CloneOf(prototype)
-	return proto.Unmarshal(data, request) == nil && chats[chatID(request.GetConversationId())]
+	return chats[chatOfProto(data, field)]
 }
 
 // unwrapToken encodes a sync command with the server's own token, and remembers that token for the reply.
@@ -68,9 +70,8 @@ func (s *socket) unwrapToken(command *protocol.Command) []byte {
 			request["token"] = unwrap(token)
 		})
 	} else {
-		command.Rpc.Data = rewriteProto(command.Rpc.Data, &pb.SyncRequest{}, func(request *pb.SyncRequest) {
-			request.Token = unwrap(request.Token)
-		})
+		token := unwrap(string(lastValue(command.Rpc.Data, requestTokenField)))
+		command.Rpc.Data = appendString(command.Rpc.Data, requestTokenField, token)
 	}
 	return s.encode(command)
 }
@@ -88,13 +89,14 @@ func (s *socket) partialFrame(reply *protocol.Reply, token string) []byte {
 			page["partial"] = true
 		})
 	} else {
-		reply.Rpc.Data = rewriteProto(reply.Rpc.Data, &pb.SyncResponse{}, func(page *pb.SyncResponse) {
-			page.Dialogs = slices.DeleteFunc(page.Dialogs, func(d *pb.SyncedDialog) bool {
-				return chats[chatID(d.Dialog.GetConversationId())]
-			})
-			page.Token = partialToken + token
-			page.Partial = true
-		})
+		var page []byte
+		for f := range protoFields(reply.Rpc.Data) {
+			if f.number != pageDialogsField || !chats[chatOfProto(lastValue(f.value, syncedDialogField), dialogChatField)] {
+				page = append(page, f.encoded...)
+			}
+		}
+		page = appendString(page, pageTokenField, partialToken+token)
+		reply.Rpc.Data = protowire.AppendVarint(protowire.AppendTag(page, pagePartialField, protowire.VarintType), 1)
 	}
 	return s.encode(reply)
 }
@@ -118,15 +120,49 @@ func rewriteJSON(data []byte, change func(object)) []byte {
 	return []byte(encode(value))
 }
 
-// rewriteProto is like rewriteJSON, and decodes data into message.
-func rewriteProto[M proto.Message](data []byte, message M, change func(M)) []byte {
-	if proto.Unmarshal(data, message) != nil {
-		return data
+// chatOfProto returns the chat ID in a field of a protobuf message, or 0.
+func chatOfProto(data []byte, number protowire.Number) chatID {
+	id, _ := protowire.ConsumeVarint(lastValue(data, number))
+	return chatID(id)
+}
+
+// lastValue returns the value of a field in a protobuf message, or nil.
+func lastValue(data []byte, number protowire.Number) (value []byte) {
+	for f := range protoFields(data) {
+		if f.number == number {
+			value = f.value
+		}
 	}
-	change(message)
-	changed, err := proto.Marshal(message)
-	if err != nil {
-		panic(err)
+	return value
+}
+
+// appendString sets a field of a protobuf message. A decoder uses a field's last value.
+func appendString(data []byte, number protowire.Number, value string) []byte {
+	return protowire.AppendString(protowire.AppendTag(slices.Clip(data), number, protowire.BytesType), value)
+}
+
+type protoField struct {
+	number  protowire.Number
+	encoded []byte
+	value   []byte // Without the tag and the length.
+}
+
+// protoFields yields the fields of a protobuf message, up to the first malformed one.
+func protoFields(data []byte) iter.Seq[protoField] {
+	return func(yield func(protoField) bool) {
+		for rest := data; len(rest) > 0; {
+			number, kind, size := protowire.ConsumeField(rest)
+			if size < 0 {
+				return
+			}
+			value := rest[protowire.SizeTag(number):size]
+			if kind == protowire.BytesType {
+				value, _ = protowire.ConsumeBytes(value)
+			}
+			if !yield(protoField{number, rest[:size], value}) {
+				return
+			}
+			rest = rest[size:]
+		}
 	}
-	return changed
 }
