@@ -12,6 +12,8 @@
 //
 // With -sets, the cluster first grows by splitting under load, and each fault then targets a random replica set.
 // One more device keeps moving between all nodes and gateways, also during partitions.
+//
+// With -upgrade-from, the cluster starts with an older binary, and is upgraded one process at a time under load.
 package main
 
 import (
@@ -45,6 +47,7 @@ var (
 	gatewayCount = flag.Int("gateways", 0, "number of gateways, 0 or at least 2; users then connect only to them")
 	setCount     = flag.Int("sets", 1, "number of replica sets to grow to: 1, 2, 4 or 8; several sets imply at least 2 gateways")
 	splitKills   = flag.Int("split-kills", 0, "instead of injecting faults, grow new clusters until this many splits were interrupted by a kill")
+	upgradeFrom  = flag.String("upgrade-from", "", "older Kith binary to start with; before the faults, each process is upgraded to -kith")
 	mutantName   = flag.String("mutant", "", "mutant to activate in a -kith built with -tags mutants; succeed only if Porcupine rejects a history")
 	inside       = flag.String("inside", "", "internal: working directory of the re-executed process")
 )
@@ -171,6 +174,9 @@ func run(ctx context.Context) (err error) {
 	if err == nil && *setCount > 1 {
 		s.roamer = s.startRoamer()
 		defer s.roamer.stop()
+	}
+	if err == nil && *upgradeFrom != "" {
+		err = s.upgrade(&t)
 	}
 	for first := 1; first <= *count && err == nil; first += compareEvery {
 		err = s.runRound(deck, first, min(first+compareEvery-1, *count), &t)
