@@ -103,6 +103,11 @@ func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
 
 func isUnavailable(a *pb.PeerAnswer) bool { return a.Error.GetReason() == ErrClusterUnreachable.Reason }
 
+// IsAvailable reports whether the store of an entity is believed to be running. Only queries may call it.
+func IsAvailable(v *View, ref Ref) bool {
+	return v.reg.stores == nil || v.reg.stores.Available(ref.Shard())
+}
+
 // IfAvailable calls read, which must belong to a query, and reports whether it finished. If read needs an entity
 // of an unavailable store, even through a nested ask, only read is aborted instead of the whole query. Use it
 // for the items of a response that can be marked as partial.

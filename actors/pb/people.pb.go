@@ -131,8 +131,10 @@ func (x *GetPeopleRequest) GetConversationId() uint64 {
 }
 
 type GetPeopleResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	People []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	// Some cards are missing, because a part of the server's cluster is unavailable. Request them again later.
+	Partial       bool `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -172,6 +174,13 @@ func (x *GetPeopleResponse) GetPeople() []*PersonItem {
 		return x.People
 	}
 	return nil
+}
+
+func (x *GetPeopleResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
@@ -1193,9 +1202,10 @@ const file_actors_feature_users_people_people_proto_rawDesc = "" +
 	"(actors/feature/users/people/people.proto\x12\akith.v1\x1a&actors/feature/users/marks/marks.proto\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"V\n" +
 	"\x10GetPeopleRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"@\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"Z\n" +
 	"\x11GetPeopleResponse\x12+\n" +
-	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xd9\x04\n" +
+	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12\x18\n" +
+	"\apartial\x18\x02 \x01(\bR\apartial\"\xd9\x04\n" +
 	"\n" +
 	"PersonItem\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1d\n" +

@@ -47,6 +47,17 @@ func Cards(v *entity.View, who []CardQuery) []entity.Answer[*pb.PersonItem] {
 	return cards
 }
 
+// AvailableCards is like Cards, but the answer is zero for a card that is unavailable. Only queries may call it.
+func AvailableCards(v *entity.View, who []CardQuery) (cards []entity.Answer[*pb.PersonItem]) {
+	if entity.IfAvailable(v, func() { cards = Cards(v, who) }) {
+		return cards
+	}
+	return entity.Each(v, who, func(one CardQuery) (card entity.Answer[*pb.PersonItem]) {
+		entity.IfAvailable(v, func() { card = Cards(v, []CardQuery{one})[0] })
+		return card
+	})
+}
+
 // resolveAcquaintance sets Acquainted in asks, using one query per distinct group.
 func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest) {
 	var groups []*pb.AcquaintedRequest

@@ -55,7 +55,9 @@ func (d download) run(scratch string, use func(dir string) error) (err error) {
 	defer stop()
 	dirs, err := repo.Bucket.Download(ctx, name, scratch, d.set)
 	switch {
-	case errors.Is(err, backup.ErrIncomplete) && (!d.partial || len(dirs) > 1):
+	case errors.Is(err, backup.ErrIncomplete) && (len(dirs) > 1 || d.set != nil): // Only a whole store can be salvaged.
+		return fmt.Errorf("download %s: %w; use another backup", d.location, err)
+	case errors.Is(err, backup.ErrIncomplete) && !d.partial:
 		return fmt.Errorf("download %s: %w; use another backup, or kith restore --salvage", d.location, err)
 	case err != nil && !errors.Is(err, backup.ErrIncomplete):
 		return fmt.Errorf("download %s: %w", d.location, err)

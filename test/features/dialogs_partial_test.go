@@ -45,6 +45,43 @@ func TestDialogs_ListOmitsOnlyUnavailableChats(t *testing.T) {
 	}
 }
 
+func TestGroups_MembersAndCardsOmitOnlyUnavailableUsers(t *testing.T) {
+	t.Parallel()
+	s := newShardedServer(t)
+	owner := caller(1, "owner")
+	tribe := do[*pb.CreateTribeResponse](s, owner, "Tribes.Create", &pb.CreateTribeRequest{Name: "choir", Visibility: pb.Conversation_PUBLIC}).ConversationId
+	alice := caller(1, "alice")
+	s.Join(alice, tribe)
+	isUp := func(store int) bool { return store == storeOfChat(tribe) || store == sim.StoreOf(alice.Ref().Shard()) }
+	var all, want []string
+	for i := range 20 {
+		member := caller(1, fmt.Sprint("member", i))
+		s.Join(member, tribe)
+		all = append(all, member.User)
+		if isUp(sim.StoreOf(member.Ref().Shard())) {
+			want = append(want, member.User)
+		}
+	}
+	s.Down = func(store int) bool { return !isUp(store) }
+
+	people := do[*pb.GetPeopleResponse](s, alice, "People.Get", &pb.GetPeopleRequest{UserIds: all, ConversationId: tribe})
+	var got []string
+	for _, card := range people.People {
+		got = append(got, card.UserId)
+	}
+	if !people.Partial || len(got) == 0 || !slices.Equal(got, want) {
+		t.Errorf("People.Get returned %v with partial = %t, want %v and true", got, people.Partial, want)
+	}
+
+	members := do[*pb.GroupMembersResponse](s, alice, "Groups.Members", &pb.GroupMembersRequest{ConversationId: tribe})
+	for _, id := range all {
+		listed := slices.ContainsFunc(members.Members, func(m *pb.GroupMember) bool { return m.UserId == id })
+		if !members.Partial || listed != slices.Contains(want, id) {
+			t.Errorf("Groups.Members: listed = %t for %s with partial = %t, want only %v and true", listed, id, members.Partial, want)
+		}
+	}
+}
+
 // Stores fail and return between any two pages, while chats get messages, settings and members.
 func TestDialogs_PartialSyncsMissNothing(t *testing.T) {
 	t.Parallel()

@@ -860,7 +860,9 @@ type GroupMembersResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Members []*GroupMember         `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
 	// The cursor for the next page. Empty on the last page.
-	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// Some members are missing, because a part of the server's cluster is unavailable.
+	Partial       bool `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -907,6 +909,13 @@ func (x *GroupMembersResponse) GetCursor() string {
 		return x.Cursor
 	}
 	return ""
+}
+
+func (x *GroupMembersResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 type GroupMember struct {
@@ -3616,10 +3625,11 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x16\n" +
-	"\x06admins\x18\x04 \x01(\bR\x06admins\"b\n" +
+	"\x06admins\x18\x04 \x01(\bR\x06admins\"|\n" +
 	"\x14GroupMembersResponse\x122\n" +
 	"\amembers\x18\x01 \x03(\v2\x18.kith.api.v1.GroupMemberR\amembers\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xa6\x03\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x18\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\"\xa6\x03\n" +
 	"\vGroupMember\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x11.kith.api.v1.RoleR\x04role\x12\x1b\n" +

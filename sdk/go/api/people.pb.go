@@ -136,8 +136,10 @@ func (x *GetPeopleRequest) GetConversationId() uint64 {
 }
 
 type GetPeopleResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	People []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	// Some cards are missing, because a part of the server's cluster is unavailable. Request them again later.
+	Partial       bool `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -177,6 +179,13 @@ func (x *GetPeopleResponse) GetPeople() []*PersonItem {
 		return x.People
 	}
 	return nil
+}
+
+func (x *GetPeopleResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
@@ -621,9 +630,10 @@ const file_kith_api_v1_people_proto_rawDesc = "" +
 	"\x18kith/api/v1/people.proto\x12\vkith.api.v1\x1a\x17kith/api/v1/marks.proto\x1a\x15kith/api/v1/may.proto\"V\n" +
 	"\x10GetPeopleRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"D\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"^\n" +
 	"\x11GetPeopleResponse\x12/\n" +
-	"\x06people\x18\x01 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\"\xd9\x04\n" +
+	"\x06people\x18\x01 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\x12\x18\n" +
+	"\apartial\x18\x02 \x01(\bR\apartial\"\xd9\x04\n" +
 	"\n" +
 	"PersonItem\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1d\n" +

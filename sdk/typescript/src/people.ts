@@ -135,7 +135,9 @@ export function createPeople(timers: Timers, call: Call) {
     for (let i = 0; i < ids.length; i += batchSize) {
       const some = ids.slice(i, i + batchSize);
       try {
-        replacePeople((await call('People.Get', { user_ids: some, conversation_id })).people);
+        const { people: cards = [], partial } = await call('People.Get', { user_ids: some, conversation_id });
+        replacePeople(cards);
+        if (partial) failed.push(...some.filter((id) => !cards.some((card) => card.user_id === id)));
       } catch {
         failed.push(...some);
       }

@@ -5235,6 +5235,8 @@ export interface GetPeopleRequest {
 
 export interface GetPeopleResponse {
   people?: PersonItem[];
+  /** Some cards are missing, because a part of the server's cluster is unavailable. Request them again later. */
+  partial?: boolean;
 }
 
 /**
@@ -6426,6 +6428,8 @@ export interface GroupMembersResponse {
   members?: GroupMember[];
   /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
+  /** Some members are missing, because a part of the server's cluster is unavailable. */
+  partial?: boolean;
 }
 
 export interface GroupMember {

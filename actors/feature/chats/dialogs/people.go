@@ -52,7 +52,7 @@ func peopleIn(v *entity.View, dialogs []*pb.DialogItem, states pageStates) (peop
 		}
 	}
 	bytes := 0
-	for _, card := range availableCards(v, who) {
+	for _, card := range user.AvailableCards(v, who) {
 		if card.Reply == nil {
 			continue
 		}
@@ -63,15 +63,4 @@ func peopleIn(v *entity.View, dialogs []*pb.DialogItem, states pageStates) (peop
 		people = append(people, card.Reply)
 	}
 	return people
-}
-
-// availableCards is like user.Cards, but the answer is zero for a card that is unavailable.
-func availableCards(v *entity.View, who []user.CardQuery) (cards []entity.Answer[*pb.PersonItem]) {
-	if entity.IfAvailable(v, func() { cards = user.Cards(v, who) }) {
-		return cards
-	}
-	return entity.Each(v, who, func(one user.CardQuery) (card entity.Answer[*pb.PersonItem]) {
-		entity.IfAvailable(v, func() { card = user.Cards(v, []user.CardQuery{one})[0] })
-		return card
-	})
 }

@@ -23,7 +23,8 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	if v.Caller().IsTenant() {
 		limit = max(limit, int(min(req.Limit, maxTenantMembersPage)))
 	}
-	if hidesMinors(v, me) {
+	checksAges := hidesMinors(v, me)
+	if checksAges {
 		limit = min(limit, entity.QueryAsks.Of(v)/2)
 	}
 	resp := &pb.GroupMembersResponse{}
@@ -31,12 +32,17 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	last := uint64(0)
 	moderator := seesSanctions(v, me)
 	for user := range listed(v, me, req.Admins, after) {
-		if len(resp.Members) == limit {
+		if limit == 0 {
 			resp.Cursor = entity.Cursor(last)
 			break
 		}
+		limit--
 		last = user
 		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
+		if checksAges && !entity.IsAvailable(v, v.Person(m.UserId).Ref()) { // The member could be a minor.
+			resp.Partial = true
+			continue
+		}
 		resp.Members = append(resp.Members, cardOf(v, m, moderator || m.Number == me.Number))
 		ids = append(ids, m.UserId)
 	}

@@ -42,7 +42,7 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 		who[i] = user.CardQuery{UserID: id, Via: req.ConversationId}
 	}
 	resp := &pb.GetPeopleResponse{}
-	for i, one := range user.Cards(v, who) {
+	for i, one := range user.AvailableCards(v, who) {
 		switch {
 		case one.Err != nil && one.Err.Code == entity.Damaged: // One corrupted user must not fail the whole request.
 			resp.People = append(resp.People, &pb.PersonItem{UserId: who[i].UserID})
@@ -50,6 +50,8 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 			return nil, one.Err
 		case one.Reply != nil:
 			resp.People = append(resp.People, one.Reply)
+		default:
+			resp.Partial = true
 		}
 	}
 	return resp, nil

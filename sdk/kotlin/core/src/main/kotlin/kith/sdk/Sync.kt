@@ -185,7 +185,9 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         for (batch in chats.chunked(PEOPLE_PER_REQUEST)) {
             val request = GetPeopleRequest.newBuilder().addAllUserIds(batch.map { it.dialog.peer }.distinct()).build()
             try {
-                client.connection.call(Api.People.get(), request).peopleList.forEach(::updatePeer)
+                val reply = client.connection.call(Api.People.get(), request)
+                reply.peopleList.forEach(::updatePeer)
+                if (reply.partial) stalePeers += request.userIdsList - reply.peopleList.map { it.userId }.toSet()
             } catch (e: KithError) {
                 if (!e.isUnreachable) throw e
                 stalePeers += request.userIdsList
