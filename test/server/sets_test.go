@@ -176,6 +176,29 @@ func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
 	})
 }
 
+func TestSets_SignInNeedsOnlyTheAccountsSet(t *testing.T) {
+	t.Parallel()
+	a, b := startTwoSets(t, "tenants.demo.accounts=kith")
+	const request = `{"installation":{"secret":"%032d"},"request_id":"1","sign_up":%t,"proof":{"name":%q,"answer":"correct horse"}}`
+	tenant, _ := a.Host.Tenant("demo")
+	var names []string
+	for i := 0; len(names) < 5; i++ {
+		name := fmt.Sprint("gardener", i)
+		id := a.Post(t, "SignIn.Finish", fmt.Sprintf(request, 1, true, name)).Want(t, 200, "created").Field("user_id")
+		if entity.User(tenant, id).Shard() < 32 {
+			names = append(names, name)
+		}
+	}
+	a.AwaitSettled()
+	b.AwaitSettled()
+	b.Close(t)
+	a.awaitOutage(t, 32)
+
+	for _, name := range names {
+		a.Post(t, "SignIn.Finish", fmt.Sprintf(request, 2, false, name)).Want(t, 200, "access_token")
+	}
+}
+
 // A device receives two messages from one process, and reconnects to another while their set is down.
 func TestSets_PositionsOutlastAnOutage(t *testing.T) {
 	t.Parallel()

@@ -41,7 +41,8 @@ func (s *Service) PasswordToken(t entity.Tenant, from netip.Addr, req *pb.UserTo
 	if !strings.HasPrefix(stored.GetName(), backendPasswordPrefix) || pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "") != nil {
 		at = account{}
 	}
-	if _, err := rq.checkPassword(req.UserId, at, pb.Credential_PASSWORD, password); err != nil {
+	counter := rq.guessCounter(entity.User(t, req.UserId), pb.Credential_PASSWORD, req.UserId)
+	if _, err := rq.checkPassword(counter, at, pb.Credential_PASSWORD, password); err != nil {
 		return "", err
 	}
 	return rq.issueToken(entity.KeyCaller(t, "password", req.UserId), req.DeviceId, life)

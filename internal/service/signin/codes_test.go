@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"net/textproto"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -293,6 +294,18 @@ func TestMail_NegotiatesAuth(t *testing.T) {
 		})
 		if got != offered || err != nil {
 			t.Errorf("the mechanism is %s (%v), want %s", got, err, offered)
+		}
+	}
+}
+
+func TestSignIn_ByCodeNeedsOneShard(t *testing.T) {
+	fx := newFixture(t)
+	for _, address := range []string{annMail, annNumber} {
+		fx.app().signIn(address)
+		fx.shards = nil
+		fx.app().signIn(address)
+		if shards := slices.Compact(fx.shards); len(shards) != 1 {
+			t.Errorf("signing in as %s called the shards %v, want one", address, shards)
 		}
 	}
 }

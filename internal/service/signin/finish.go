@@ -227,7 +227,7 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	case !user.CreateUsers.Of(rq.Policy):
 		return in, errSignUpClosed
 	}
-	held, err := call[*pb.ClaimLoginNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.ClaimLoginNameRequest{
+	held, err := call[*pb.ClaimLoginNameResponse](rq, rq.as(rq.newUserID(c.Name, rand.Text())), &pb.ClaimLoginNameRequest{
 		Name:     c.Name,
 		Replaces: cmp.Or(at.user, at.stale),
 		Reserve:  true,
@@ -244,9 +244,17 @@ func IsGeneratedID(id string) bool {
 	return len(id) == userIDChars && strings.Trim(id, "abcdefghijklmnopqrstuvwxyz234567") == ""
 }
 
-// newUserID derives an opaque user ID.
-func (rq *request) newUserID(from ...string) string {
-	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:userIDChars])
+// newUserID derives an opaque ID for a user who signs up with a login name. The ID is in the name's shard, so that
+// signing in needs only one replica set (decision 562). Finding it takes 64 attempts on average.
+func (rq *request) newUserID(name, nonce string) string {
+	shard := entity.Name(rq.Number, name).Shard()
+	for attempt := 0; ; attempt++ {
+		sum := rq.tickets.mac("user", fmt.Appendf(nil, "%q %q %q %d", rq.device, name, nonce, attempt))
+		id := strings.ToLower(base32.StdEncoding.EncodeToString(sum)[:userIDChars])
+		if entity.User(rq.Number, id).Shard() == shard {
+			return id
+		}
+	}
 }
 
 // check verifies the answer to a challenge. The result identifies a user only for a passkey.
@@ -287,7 +295,8 @@ func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof
 	if first.GetMethod() != pb.Credential_OTHER_DEVICE { // Each QR link has a new name, which would reset the limit.
 		after = first.GetName()
 	}
-	return rq.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())
+	counter := rq.guessCounter(entity.User(rq.Number, userID), way, "of "+userID+" after "+after)
+	return rq.checkPassword(counter, at, way, proof.GetAnswer())
 }
 
 func (rq *request) reset(req *pb.ResetSignInRequest) (*pb.ResetSignInResponse, error) {

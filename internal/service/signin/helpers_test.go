@@ -62,6 +62,7 @@ type fixture struct {
 	mu     sync.Mutex // guards the fields below
 	server *sim.Server
 	calls  []string // the methods of entities that were called
+	shards []uint16 // the shards of these calls
 	heard  []byte   // the encoded requests of these calls, from which tells and timers derive
 	stops  string   // simulates one server stop, before the next call of this method
 }
@@ -115,6 +116,7 @@ func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
 	fx.mu.Lock()
 	defer fx.mu.Unlock()
 	fx.calls = append(fx.calls, c.Method.Name)
+	fx.shards = append(fx.shards, c.To.Shard())
 	fx.heard = fmt.Appendln(fx.heard, c.Req)
 	if c.Method.Name == fx.stops {
 		fx.stops = ""

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -170,14 +171,24 @@ func (rq *request) breached(password string) (found bool) {
 	return found
 }
 
+// guessCounter returns the name of the entity that counts the password guesses for name. It is in the shard of near,
+// which the sign-in needs anyway.
+func (rq *request) guessCounter(near entity.Ref, method pb.Credential_Method, name string) string {
+	for attempt := 0; ; attempt++ {
+		counter := rq.sealed("guesses", method.String(), name, strconv.Itoa(attempt))
+		if entity.Name(rq.Number, counter).Shard() == near.Shard() {
+			return counter
+		}
+	}
+}
+
 // checkPassword verifies a password. It records the attempt first, so that concurrent guesses cannot
 // exceed the limit. It computes a hash even if the account or password does not exist, so that timing
 // reveals neither.
-func (rq *request) checkPassword(name string, at account, way pb.Credential_Method, password string) (*pb.VerifiedProof, error) {
+func (rq *request) checkPassword(counter string, at account, way pb.Credential_Method, password string) (*pb.VerifiedProof, error) {
 	stored := pb.FindCredential(at.GetCredentials(), way, "")
 	p := challenge(&pb.Credential{Method: way, Name: stored.GetName()})
-	guesses := rq.sealed("guesses", way.String(), name)
-	if _, err := rq.beginAttempt(guesses, p, rq.device, at.GetKnown()); err != nil {
+	if _, err := rq.beginAttempt(counter, p, rq.device, at.GetKnown()); err != nil {
 		return nil, err
 	}
 	payer := ""
@@ -196,7 +207,7 @@ func (rq *request) checkPassword(name string, at account, way pb.Credential_Meth
 	if err == nil && !right {
 		return nil, errPasswordIncorrect
 	}
-	p.WrongTries = rq.withdrawAttempt(guesses, p)
+	p.WrongTries = rq.withdrawAttempt(counter, p)
 	return p, err
 }
 
@@ -213,7 +224,8 @@ func (rq *request) byPassword(req *pb.FinishSignInRequest) (in signInAttempt, er
 	if err != nil {
 		return in, err
 	}
-	p, err := rq.checkPassword(name, at, pb.Credential_PASSWORD, req.Proof.GetAnswer())
+	counter := rq.guessCounter(entity.Name(rq.Number, name), pb.Credential_PASSWORD, name)
+	p, err := rq.checkPassword(counter, at, pb.Credential_PASSWORD, req.Proof.GetAnswer())
 	if req.SignUp && err != nil && entity.Public(err).Code == entity.Denied { // A correct password would mean a retried sign-up.
 		err = errUsernameUnavailable
 	}
