@@ -88,6 +88,7 @@ function App() {
             <>
               <Chats />
               <Chat />
+              <ChatPanel />
             </>
           )}
         </main>
@@ -222,20 +223,9 @@ function Chat() {
         )}
       </section>
     );
-  if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files)))
+  if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || dialog.info?.page_of))
     return (
       <Lazy load={() => import('./community/tribes/page.tsx')} name="PageInChats" props={{ dialog, seq: at.seq }} />
-    );
-  if (at.at === 'chat' && at.details)
-    return <Lazy load={() => import('./app/conversation/details.tsx')} name="Details" props={{ dialog }} />;
-  if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
-    return (
-      <Lazy
-        key={at.conversation}
-        load={() => import('./messaging/files/shared.tsx')}
-        name="SharedFiles"
-        props={{ dialog }}
-      />
     );
   if (at.at === 'chat' && isAssistant(dialog.peer))
     return (
@@ -253,6 +243,20 @@ function Chat() {
       seq={at.at === 'chat' ? at.seq : undefined}
     />
   );
+}
+
+/** ChatPanel renders the side panel that the route names, if any. */
+function ChatPanel() {
+  const at = route.value;
+  if (at.at !== 'chat') return null;
+  const dialog = dialogs.value.get(at.conversation);
+  if (!dialog || dialog.info?.type === 'TRIBE') return null;
+  const key = at.conversation;
+  if (at.details)
+    return <Lazy key={key} load={() => import('./app/conversation/details.tsx')} name="Details" props={{ dialog }} />;
+  if (at.files && dialog.side !== 'ASKED')
+    return <Lazy key={key} load={() => import('./messaging/files/shared.tsx')} name="SharedFiles" props={{ dialog }} />;
+  return null;
 }
 
 /**

@@ -45,14 +45,13 @@ function step(by: 1 | -1) {
  */
 function back() {
   const at = route.value;
-  const up = document.querySelector<HTMLElement>('.one-post > .bar > a'); // The back link of an open post.
+  const up = document.querySelector<HTMLElement>(':is(.side-panel, .one-post) > .bar > a'); // Closes a panel or post.
   if (up) return up.click();
   if (at.at === 'tribes' && at.path[0])
     return navigate(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
   if (at.at === 'staff' && at.page) return navigate(toStaff('', at.tribe));
   if (at.at === 'ask' && at.who) return navigate(toAsk());
-  if (at.at === 'chat' && at.files) return navigate(toChat(at.conversation, 'details'));
-  if (at.at !== 'chat' || at.details) return navigate(at.at === 'chat' ? toChat(at.conversation) : '#/');
+  if (at.at !== 'chat') return navigate('#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);
   if (!showsResults.value)
     addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Search results restore focus themselves.

@@ -1,11 +1,11 @@
-// The chat details screen, with settings and members on the left and the profile card on the right.
+// The side panel with a chat's details: its profile card and main actions, then its settings and members.
 
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { titleOf } from '../../store/titles.ts';
 import { isSecret } from '../../store/encryption.ts';
-import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
+import { SidePanel } from '../../ui/side-panel.tsx';
 import { ProfileHeader as Somebody } from '../../users/people/person.tsx';
 import { usePresence } from '../../store/presence.ts';
 import { FollowerSettings } from '../../users/people/followers.tsx';
@@ -17,27 +17,17 @@ import { me, person } from '../../store/state.ts';
 import { trackConversation } from '../../store/sync.ts';
 import { t } from '../../i18n/index.ts';
 import { CommonGroups } from '../../chats/groups/common-groups.tsx';
-import { AutoDelete, Encryption, encryptionRows, Files } from '../../chats/groups/detail-rows.tsx';
+import { AutoDelete, ChatActions, Encryption, encryptionRows, Files } from '../../chats/groups/detail-rows.tsx';
 import { Modes } from '../../chats/groups/modes.tsx';
 import { GroupHeader } from '../../chats/groups/header.tsx';
 
 export function Details({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
-  const back = useRef<HTMLAnchorElement>(null);
-  useEffect(() => back.current!.focus(), [conversation]); // The previously focused element was unmounted.
   useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // Large conversations send events only to subscribed clients.
   return (
-    <section class="main-pane" aria-label={t.about(titleOf(d))}>
-      <header class="bar">
-        <a class="icon" ref={back} href={toChat(conversation)} aria-label={t.back}>
-          <Icon name="back" />
-        </a>
-        <h1 class="headline truncate grow" dir="auto">
-          {titleOf(d)}
-        </h1>
-      </header>
+    <SidePanel title={t.details} label={t.about(titleOf(d))} up={toChat(conversation)}>
       <div class="scroll">
-        <div class="page about" key={conversation}>
+        <div class="page about">
           {d.peer ? (
             <Person dialog={d} peer={d.peer} />
           ) : isService(d) ? (
@@ -59,7 +49,7 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
           )}
         </div>
       </div>
-    </section>
+    </SidePanel>
   );
 }
 
@@ -70,6 +60,7 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
       <aside class="preview-pane">
         <div class="card">
           <Somebody person={person(peer)} />
+          <ChatActions dialog={d} />
         </div>
       </aside>
       <div class="sheet">
@@ -99,6 +90,7 @@ function Saved({ dialog: d }: { dialog: Dialog }) {
       <aside class="preview-pane">
         <div class="card">
           <GroupHeader dialog={d} />
+          <ChatActions dialog={d} />
         </div>
       </aside>
       <div class="sheet">

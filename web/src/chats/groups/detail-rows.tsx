@@ -4,11 +4,32 @@ import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Select } from '../../ui/rows.tsx';
+import { panelCoversChat } from '../../ui/side-panel.tsx';
 import { useAutoDelete } from '../../components/autodelete.ts';
-import { toChat } from '../../route.ts';
+import { callsEnabled, loadChatCalls } from '../../components/loaders/calls.ts';
+import { navigate, toChat } from '../../route.ts';
+import { searchIn } from '../../store/search.ts';
 import { moderates, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
+
+/** ChatActions is the row of buttons below the profile card: calls and search. */
+export function ChatActions({ dialog }: { dialog: Dialog }) {
+  const conversation = dialog.conversation_id!;
+  const search = () => {
+    if (panelCoversChat()) navigate(toChat(conversation));
+    searchIn(conversation);
+  };
+  return (
+    <div class="chat-actions">
+      {callsEnabled.value && <Lazy load={loadChatCalls} name="LabeledCallButtons" props={{ dialog }} quiet />}
+      <button onClick={search}>
+        <Icon name="search" />
+        {t.search}
+      </button>
+    </div>
+  );
+}
 
 export const encryptionRows = () => import('../../e2ee/encryption/details.tsx');
 

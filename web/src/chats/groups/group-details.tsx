@@ -12,7 +12,7 @@ import { PublicLink } from '../public/settings.tsx';
 import { MuteSettings } from '../../components/mute-settings.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { t } from '../../i18n/index.ts';
-import { AutoDelete, Encryption, Files } from './detail-rows.tsx';
+import { AutoDelete, ChatActions, Encryption, Files } from './detail-rows.tsx';
 import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { InviteButtons } from './invite-buttons.tsx';
@@ -41,6 +41,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
             )}
             <InviteButtons dialog={d} />
           </GroupHeader>
+          <ChatActions dialog={d} />
         </div>
       </aside>
       <div class="sheet">

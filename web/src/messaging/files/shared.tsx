@@ -1,12 +1,13 @@
 // Lists the files shared in a conversation, newest first.
 
 import { useSignal, type Signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { call, connected } from '../../api/socket.ts';
 import { authorOf, titleOf } from '../../store/titles.ts';
 import { usePages } from '../../store/pagination.ts';
 import { useInvalidations } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';
+import { SidePanel } from '../../ui/side-panel.tsx';
 import { toChat } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
@@ -32,7 +33,6 @@ export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
 
 function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Signal<Kind> }) {
   const conversation_id = d.conversation_id!;
-  const back = useRef<HTMLAnchorElement>(null);
   const { items, end, whole } = usePages<Message>(
     async (cursor) => {
       const { events = [], before } = await call('Files.Shared', { conversation_id, before: Number(cursor) });
@@ -40,7 +40,6 @@ function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Signal<Kind> }) {
     },
     (existing, more) => [...existing, ...more],
   );
-  useEffect(() => back.current!.focus(), []);
   useEffect(
     () =>
       onFileGone((gone) => {
@@ -51,18 +50,7 @@ function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Signal<Kind> }) {
   const shown = items.value?.filter((m) => kindOf(m) === kind.value) ?? [];
   const month = new Intl.DateTimeFormat(language.value, { month: 'long', year: 'numeric' });
   return (
-    <section class="main-pane" aria-label={t.files}>
-      <header class="bar">
-        <a class="icon" ref={back} href={toChat(conversation_id, 'details')} aria-label={t.back}>
-          <Icon name="back" />
-        </a>
-        <span class="grow">
-          <h1 class="headline">{t.files}</h1>
-          <p class="small soft truncate">
-            <bdi>{titleOf(d)}</bdi>
-          </p>
-        </span>
-      </header>
+    <SidePanel title={t.files} subtitle={titleOf(d)} up={toChat(conversation_id, 'details')} nested>
       <div class="scroll">
         <div class="shared">
           <div class="tabs">
@@ -111,7 +99,7 @@ function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Signal<Kind> }) {
           <div ref={end} class="end" />
         </div>
       </div>
-    </section>
+    </SidePanel>
   );
 }
 

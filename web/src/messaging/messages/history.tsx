@@ -17,6 +17,7 @@ import { moveFocusSideways } from '../../ui/keyboard.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { modalCount } from '../../ui/sheet.tsx';
+import { panelCoversChat } from '../../ui/side-panel.tsx';
 import { route } from '../../route.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { MessageGroups } from './message-groups.tsx';
@@ -43,7 +44,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const written = pendingMessages(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
-  void [connected.value, catchingUp.value, modalCount.value]; // Subscribe, so that changes rerun view.settle().
+  void [connected.value, catchingUp.value, modalCount.value, panelCoversChat()]; // Subscribe, so that changes rerun view.settle().
   const seqs = rows.map((m) => m.seq);
   useEffect(() => reactions.keepLoaded(conversation, () => seqs), [conversation, seqs.join()]);
   const [past, unread] = [view.past.value, d.state?.unread ?? 0];

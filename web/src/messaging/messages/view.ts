@@ -19,6 +19,7 @@ import { dialog, log, me } from '../../store/state.ts';
 import { catchingUp, type DetachedLog } from '../../store/sync.ts';
 import { serverNow } from '../../store/time.ts';
 import { modalCount } from '../../ui/sheet.tsx';
+import { isBehindPanel } from '../../ui/side-panel.tsx';
 import { t } from '../../i18n/index.ts';
 import { loadAround, loadMore, onMessageChanges, mergeWithLatest } from './paging.ts';
 import { applyViewport, firstUnread, type ReadState } from './read-state.ts';
@@ -211,7 +212,8 @@ export class HistoryView {
       this.toFresh();
   }
 
-  private looks = () => isPageActive() && !modalCount.value && !catchingUp.value && !this.passing();
+  private looks = () => isPageActive() && !this.isCovered() && !catchingUp.value && !this.passing();
+  private isCovered = () => modalCount.value > 0 || isBehindPanel(this.page.box);
 
   /** passing reports whether a jump is in progress. Messages shown during a jump are not marked as read. */
   private passing = () => Boolean(this.asking) || this.shown().some((m) => m.seq === this.target);

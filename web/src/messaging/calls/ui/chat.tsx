@@ -32,13 +32,30 @@ async function call(d: Dialog, video: boolean, id?: number) {
   else await (await import('./start.ts')).chooseAndCall(d.conversation_id!, video);
 }
 
+const callActions = (d: Dialog) => [
+  { icon: 'call' as const, name: t.voiceCall, act: () => void call(d, false) },
+  { icon: 'camera' as const, name: t.videoCall, act: () => void call(d, true) },
+];
+
+/** LabeledCallButtons is like CallButtons, for a chat's details. */
+export function LabeledCallButtons({ dialog: d }: { dialog: Dialog }) {
+  if (!canCall(d)) return null;
+  return (
+    <>
+      {callActions(d).map(({ icon, name, act }) => (
+        <button key={icon} onClick={act}>
+          <Icon name={icon} />
+          {name}
+        </button>
+      ))}
+    </>
+  );
+}
+
 /** CallButtons starts a voice or video call. A phone has room for only one button, which opens a menu. */
 export function CallButtons({ dialog: d }: { dialog: Dialog }) {
   if (!canCall(d)) return null;
-  const items = [
-    { icon: 'call' as const, name: t.voiceCall, act: () => void call(d, false) },
-    { icon: 'camera' as const, name: t.videoCall, act: () => void call(d, true) },
-  ];
+  const items = callActions(d);
   return (
     <>
       {items.map(({ icon, name, act }) => (
