@@ -44,13 +44,17 @@ func NeedsPreSend(tx *entity.Tx) bool {
 // HasCallbacks reports whether callbacks receive the conversation's messages. Their format cannot express
 // the audience of a post or a comment.
 func HasCallbacks(v entity.Viewer) bool {
-	t := Of(v).GetType()
+	t := cmp.Or(Of(v).GetParentType(), Of(v).GetType())
 	return t == pb.Conversation_DIRECT || t == pb.Conversation_GROUP || t == pb.Conversation_CHANNEL || t == pb.Conversation_ROOM
 }
 
 // NewCallbackMessage returns a message from a user with its conversation and recipient filled in.
 func NewCallbackMessage(v entity.Viewer, from string, seq uint64, c *pb.Content) *pb.CallbackMessage {
 	m := &pb.CallbackMessage{ConversationId: v.Self().ID, Type: Of(v).GetType(), From: from, Seq: seq, Content: c}
+	if IsChatThread(v) {
+		m.Type = Of(v).ParentType
+		m.ParentId = Of(v).ParentId
+	}
 	if m.Type == pb.Conversation_DIRECT && from != "" {
 		if me, _ := Member(v, from); me != nil {
 			m.Peer = Name(v, peerOf(v, me))

@@ -26,6 +26,8 @@ var (
 		"the calendar was not found; its link may have changed")
 	ErrRevoked = entity.DefineError(entity.NotFound, "message_revoked",
 		"message {seq} was deleted")
+	ErrThreadNotFound = entity.DefineError(entity.NotFound, "thread_not_found",
+		"the thread was deleted, or you do not have access to it")
 	ErrPostNotFound = entity.DefineError(entity.NotFound, "post_not_found",
 		"the post does not exist, or you cannot view it")
 	ErrRoomNotFound = entity.DefineError(entity.NotFound, "room_not_found",

@@ -139,13 +139,22 @@ func KeepsLonger(v entity.Viewer, seconds uint32) bool {
 	if seconds == 0 {
 		return false
 	}
-	now := Of(v).GetAutoDeleteSeconds()
+	now := autoDeleteSeconds(v)
 	return now == 0 || now > seconds
+}
+
+// autoDeleteSeconds returns the TTL of the caller's next message, or 0 for none. A thread has its chat's timer.
+func autoDeleteSeconds(v entity.Viewer) uint32 {
+	info := Of(v)
+	if info.GetParentType() != 0 {
+		return ParentPostAccess(v, v.Caller().User).GetAutoDeleteSeconds()
+	}
+	return info.GetAutoDeleteSeconds()
 }
 
 // Send emits message with the conversation's current auto-delete timer, and returns its seq.
 func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
-	message.AutoDeleteSeconds = Of(tx).GetAutoDeleteSeconds()
+	message.AutoDeleteSeconds = autoDeleteSeconds(tx)
 	seq := tx.Emit(message)
 	if IsQuiet(message) { // Exclude it from all unread counts.
 		setMark(tx, 0, markGone, tx.Head().Ordinal, true)

@@ -11,8 +11,11 @@ import (
 const maxSlowModeSeconds = 3600
 
 // SlowModeInterval returns the minimum time between m's messages. It returns 0 if slow mode is off, or if m
-// is a moderator, an assistant or not a current member. m may be nil.
+// is a moderator, an assistant or not a current member. A thread has its group's interval. m may be nil.
 func SlowModeInterval(v entity.Viewer, m *pb.Member) time.Duration {
+	if IsChatThread(v) && m.GetUserId() != "" {
+		return time.Duration(ParentPostAccess(v, m.UserId).GetSlowModeSeconds()) * time.Second
+	}
 	seconds := Of(v).GetSlowModeSeconds()
 	if seconds == 0 || !isCurrent(m) || entity.IsAutomated(m.UserId) || LocalRights(v, m)&ModeratorRights != 0 {
 		return 0
@@ -28,7 +31,7 @@ func SlowModeWait(v entity.Viewer, m *pb.Member) time.Duration {
 // EnforceSlowMode records that the caller sent a message, or returns an error if it is too early. Without
 // slow mode, it uses only the conversation row, which is already loaded.
 func EnforceSlowMode(tx *entity.Tx) error {
-	if Of(tx).GetSlowModeSeconds() == 0 {
+	if info := Of(tx); info.GetSlowModeSeconds() == 0 && info.GetParentType() == 0 {
 		return nil
 	}
 	me := lookupMember(tx, tx.Caller())

@@ -5,8 +5,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A thread holds the comments on a post. It has no members of its own. Instead it queries the parent tribe
-// or page on every call, so a ban takes effect in all threads at once. A user who comments or likes is
+// A thread holds the comments on a post, or the replies to a message (see chat_threads.go). It has no members of its own.
+// Instead it queries its parent on every call, so a ban takes effect in all threads at once. A user who comments or likes is
 // stored as a former member whose readable range ends at their last comment, so they can always delete and
 // export their own comments.
 //
@@ -61,6 +61,9 @@ func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 // needed.
 func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me := participant(v, v.Caller())
+	if !isCurrent(me) && IsChatThread(v) {
+		return nil, ErrThreadNotFound
+	}
 	if !isCurrent(me) {
 		return nil, ErrPostNotFound
 	}
@@ -68,19 +71,32 @@ func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 		return nil, err
 	}
 	if tx, ok := v.(*entity.Tx); ok && me.Number == 0 && !v.Caller().IsTenant() {
-		if err := RequireEligible(tx, me.UserId); err != nil {
+		row, err := AddParticipant(tx, me.UserId)
+		if err != nil {
 			return nil, err
 		}
-		info := Info.Edit(tx)
-		key, row := editOrCreateMember(tx, info, me.UserId)
-		row.Readable = []*pb.Interval{{From: 1, Through: 1}}
 		me.Number = row.Number
-		Members.Put(tx, key, row)
-		info.LatestFrom = 1
-		Info.Put(tx, info)
-		tx.Tell(tx.Caller().Ref(), &pb.LinkPageRequest{UserId: me.UserId, ConversationId: tx.Self().ID})
 	}
 	return me, nil
+}
+
+// AddParticipant returns a user's row in a thread, and creates it if necessary. The row grants no access to other
+// users' messages.
+func AddParticipant(tx *entity.Tx, userID string) (*pb.Member, error) {
+	if m, _ := Member(tx, userID); m != nil {
+		return m, nil
+	}
+	if err := RequireEligible(tx, userID); err != nil {
+		return nil, err
+	}
+	info := Info.Edit(tx)
+	key, row := editOrCreateMember(tx, info, userID)
+	row.Readable = []*pb.Interval{{From: 1, Through: 1}}
+	Members.Put(tx, key, row)
+	info.LatestFrom = 1
+	Info.Put(tx, info)
+	tx.Tell(tx.Person(userID).Ref(), &pb.LinkPageRequest{UserId: userID, ConversationId: tx.Self().ID})
+	return row, nil
 }
 
 // RecordComment extends the caller's readable range to the end of the log, so that it covers their new
@@ -113,7 +129,7 @@ func ThreadScope(v *entity.View, access *pb.PostAccessResponse) entity.ReadScope
 
 func threadScopeWith(v *entity.View, viewer entity.Caller, above *pb.PostAccessResponse) entity.ReadScope {
 	reader := NewReader(v, viewer)
-	scope := entity.ReadScope{Intervals: reader.member.GetReadable(), HiddenAsks: true, SignalsOnly: true}
+	scope := entity.ReadScope{Intervals: reader.member.GetReadable(), HiddenAsks: true, SignalsOnly: !IsChatThread(v)}
 	if above.GetReads() {
 		scope.Intervals = entity.FullScope.Intervals
 	}
@@ -127,7 +143,7 @@ func (r *Reader) hidesComment(e *entity.Event, above *pb.PostAccessResponse) boo
 		return false
 	case !above.GetReads() || r.who.User != above.Author && forEarlierReaders(r.v, e, above):
 		return true
-	case above.Moderates:
+	case above.Moderates || IsGroupThread(r.v):
 		return false
 	case e.By == "":
 		return !above.Member && orphaned(e)

@@ -30,6 +30,7 @@ type CreateChannelRequest struct {
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
 	Public        bool                   `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`         // Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery.
 	Signatures    bool                   `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"` // Shows the author on each post.
+	Comments      bool                   `protobuf:"varint,6,opt,name=comments,proto3" json:"comments,omitempty"`     // Lets subscribers comment on posts. See Threads.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -106,6 +107,13 @@ func (x *CreateChannelRequest) GetSignatures() bool {
 	return false
 }
 
+func (x *CreateChannelRequest) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
+}
+
 type CreateChannelResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -156,6 +164,7 @@ type ChangeChannelRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Signatures     *bool                  `protobuf:"varint,3,opt,name=signatures,proto3,oneof" json:"signatures,omitempty"`
+	Comments       *bool                  `protobuf:"varint,4,opt,name=comments,proto3,oneof" json:"comments,omitempty"` // After comments are turned off, existing ones stay readable.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -207,6 +216,13 @@ func (x *ChangeChannelRequest) GetRequestId() string {
 func (x *ChangeChannelRequest) GetSignatures() bool {
 	if x != nil && x.Signatures != nil {
 		return *x.Signatures
+	}
+	return false
+}
+
+func (x *ChangeChannelRequest) GetComments() bool {
+	if x != nil && x.Comments != nil {
+		return *x.Comments
 	}
 	return false
 }
@@ -617,10 +633,12 @@ func (*AdminsChanged) Descriptor() ([]byte, []int) {
 // ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
 // values.
 type ChannelChanged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Signatures    bool                   `protobuf:"varint,1,opt,name=signatures,proto3" json:"signatures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Signatures      bool                   `protobuf:"varint,1,opt,name=signatures,proto3" json:"signatures,omitempty"`
+	Comments        bool                   `protobuf:"varint,2,opt,name=comments,proto3" json:"comments,omitempty"`
+	CommentsChanged bool                   `protobuf:"varint,3,opt,name=comments_changed,json=commentsChanged,proto3" json:"comments_changed,omitempty"` // Whether `comments` is the setting that has changed. Otherwise it is `signatures`.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ChannelChanged) Reset() {
@@ -656,6 +674,20 @@ func (*ChannelChanged) Descriptor() ([]byte, []int) {
 func (x *ChannelChanged) GetSignatures() bool {
 	if x != nil {
 		return x.Signatures
+	}
+	return false
+}
+
+func (x *ChannelChanged) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
+}
+
+func (x *ChannelChanged) GetCommentsChanged() bool {
+	if x != nil {
+		return x.CommentsChanged
 	}
 	return false
 }
@@ -756,7 +788,7 @@ var File_actors_feature_chats_channels_channels_proto protoreflect.FileDescripto
 
 const file_actors_feature_chats_channels_channels_proto_rawDesc = "" +
 	"\n" +
-	",actors/feature/chats/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xcb\x01\n" +
+	",actors/feature/chats/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe7\x01\n" +
 	"\x14CreateChannelRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -766,17 +798,20 @@ const file_actors_feature_chats_channels_channels_proto_rawDesc = "" +
 	"\x06public\x18\x04 \x01(\bR\x06public\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x05 \x01(\bR\n" +
-	"signatures\"@\n" +
+	"signatures\x12\x1a\n" +
+	"\bcomments\x18\x06 \x01(\bR\bcomments\"@\n" +
 	"\x15CreateChannelResponse\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x92\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xc0\x01\n" +
 	"\x14ChangeChannelRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12#\n" +
 	"\n" +
 	"signatures\x18\x03 \x01(\bH\x00R\n" +
-	"signatures\x88\x01\x01B\r\n" +
-	"\v_signatures\"\x17\n" +
+	"signatures\x88\x01\x01\x12\x1f\n" +
+	"\bcomments\x18\x04 \x01(\bH\x01R\bcomments\x88\x01\x01B\r\n" +
+	"\v_signaturesB\v\n" +
+	"\t_comments\"\x17\n" +
 	"\x15ChangeChannelResponse\"g\n" +
 	"\vViewRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -795,11 +830,13 @@ const file_actors_feature_chats_channels_channels_proto_rawDesc = "" +
 	"\x0eChannelCreated\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name:\r\x92\xb5\x18\t\b\xc0\x01\x10\x02\x18\x01 \x01\"\x1d\n" +
 	"\x0eSubscriberLeft:\v\x92\xb5\x18\a\b\xc1\x01\x10\x02\x18\x01\"\x1c\n" +
-	"\rAdminsChanged:\v\x92\xb5\x18\a\b\xc2\x01\x10\x02\x18\x01\"?\n" +
+	"\rAdminsChanged:\v\x92\xb5\x18\a\b\xc2\x01\x10\x02\x18\x01\"\x86\x01\n" +
 	"\x0eChannelChanged\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x01 \x01(\bR\n" +
-	"signatures:\r\x92\xb5\x18\t\b\xc3\x01\x10\x02\x18\x01 \x01\"u\n" +
+	"signatures\x12\x1a\n" +
+	"\bcomments\x18\x02 \x01(\bR\bcomments\x12)\n" +
+	"\x10comments_changed\x18\x03 \x01(\bR\x0fcommentsChanged:\r\x92\xb5\x18\t\b\xc3\x01\x10\x02\x18\x01 \x01\"u\n" +
 	"\fViewPosition\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:S\x9a\xb5\x18O\b\x88\x01\x1a&to count your view of a post only once*\x19conversations/<id>/viewed0\x03@\x01J\x01\x02X\x01\"R\n" +
 	"\n" +

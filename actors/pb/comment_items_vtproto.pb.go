@@ -88,6 +88,8 @@ func (m *Thread) CloneVT() *Thread {
 	r.ChangesBefore = m.ChangesBefore
 	r.Members = m.Members
 	r.NotifiedAt = m.NotifiedAt
+	r.LastReplyAt = m.LastReplyAt
+	r.RootFollowed = m.RootFollowed
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -349,6 +351,21 @@ func (m *Thread) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.RootFollowed {
+		i--
+		if m.RootFollowed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.LastReplyAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastReplyAt))
+		i--
+		dAtA[i] = 0x48
+	}
 	if m.NotifiedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NotifiedAt))
 		i--
@@ -573,6 +590,12 @@ func (m *Thread) SizeVT() (n int) {
 	}
 	if m.NotifiedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NotifiedAt))
+	}
+	if m.LastReplyAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LastReplyAt))
+	}
+	if m.RootFollowed {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1353,6 +1376,45 @@ func (m *Thread) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LastReplyAt", wireType)
+			}
+			m.LastReplyAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LastReplyAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RootFollowed", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.RootFollowed = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

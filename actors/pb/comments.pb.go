@@ -1271,14 +1271,16 @@ func (*ThreadOpened) Descriptor() ([]byte, []int) {
 	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
-// Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
-// second.
+// Commented is sent to a thread's subscribers when comments are added, edited or deleted. It is sent at most once per
+// second, or four times per second in a group or channel.
 type Commented struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Total uint32                 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"` // The number of comments in the thread, including replies.
 	// Whether the thread is too active, or its audience too large, for automatic reloading. If true, show
 	// the number of new comments and load them only when the user asks.
-	Busy          bool `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"`
+	Busy bool `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"`
+	// In a thread of a group or channel, the seq of its last event. The server then sends the events up to it.
+	Head          uint64 `protobuf:"varint,3,opt,name=head,proto3" json:"head,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1325,6 +1327,13 @@ func (x *Commented) GetBusy() bool {
 		return x.Busy
 	}
 	return false
+}
+
+func (x *Commented) GetHead() uint64 {
+	if x != nil {
+		return x.Head
+	}
+	return 0
 }
 
 // A ListedComment is an entry in one of a thread's sorted lists. List 0 sorts top-level comments by time.
@@ -1555,10 +1564,11 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1c\n" +
 	"\x1aRetractNoticesPageResponse\"\x1b\n" +
-	"\fThreadOpened:\v\x92\xb5\x18\a\b\xf8\x04\x10\x02\x18\x01\"B\n" +
+	"\fThreadOpened:\v\x92\xb5\x18\a\b\xf8\x04\x10\x02\x18\x01\"V\n" +
 	"\tCommented\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x12\n" +
-	"\x04busy\x18\x02 \x01(\bR\x04busy:\v\x92\xb5\x18\a\b\xf9\x04\x10\x03\x18\x01\"l\n" +
+	"\x04busy\x18\x02 \x01(\bR\x04busy\x12\x12\n" +
+	"\x04head\x18\x03 \x01(\x04R\x04head:\v\x92\xb5\x18\a\b\xf9\x04\x10\x03\x18\x01\"l\n" +
 	"\rListedComment:[\x9a\xb5\x18W\b\x82\x03\x1a6to list comments and their replies by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"P\n" +
 	"\rDiscussedPost:?\x9a\xb5\x18;\b\x83\x03\x1a-to delete comments when their post is deleted0\x03@\x01J\x01\x01X\x02\"A\n" +
 	"\rCommentedPost:0\x9a\xb5\x18,\b\x98\x04\x1a\x1eto find each post’s comments0\x03@\x01J\x01\x01X\x02\"~\n" +

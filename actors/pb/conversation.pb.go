@@ -362,7 +362,7 @@ const (
 	Conversation_CHANNEL          Conversation_Type = 3
 	Conversation_PAGE             Conversation_Type = 4 // A user's page, where the owner posts and other users follow.
 	Conversation_TRIBE            Conversation_Type = 5 // A community whose messages are posts.
-	Conversation_THREAD           Conversation_Type = 6 // The comments on a post.
+	Conversation_THREAD           Conversation_Type = 6 // The comments on a post, or the replies to a message in a group or channel.
 	Conversation_ROOM             Conversation_Type = 7 // A live chat whose messages are not stored.
 	Conversation_SAVED            Conversation_Type = 8 // A user's saved messages. That user is the only member.
 	Conversation_SERVICE          Conversation_Type = 9 // The operator's messages to one user. It is read-only, and clients must mark it as verified.
@@ -1272,10 +1272,13 @@ type Conversation struct {
 	ProtectedSeqs     []uint64                `protobuf:"varint,24,rep,packed,name=protected_seqs,json=protectedSeqs,proto3" json:"protected_seqs,omitempty"`        // In a direct conversation, the seq at which each member in protected_by turned on protection.
 	AutoDeleteSeconds uint32                  `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // The TTL of new messages. Zero turns off auto-delete.
 	Roles             []*CustomRole           `protobuf:"bytes,26,rep,name=roles,proto3" json:"roles,omitempty"`
-	ParentId          uint64                  `protobuf:"varint,27,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                          // The tribe that contains this group, or the tribe or page that contains this thread's post, or 0.
-	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // For a thread, the seq of its post.
-	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Set only for tribes.
-	Username          string                  `protobuf:"bytes,44,opt,name=username,proto3" json:"username,omitempty"`                                           // The username of a public group or channel. Empty while it is private.
+	ParentId          uint64                  `protobuf:"varint,27,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                                      // The tribe that contains this group, or the conversation that contains this thread's root, or 0.
+	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                              // For a thread, the seq of its root.
+	ParentType        Conversation_Type       `protobuf:"varint,48,opt,name=parent_type,json=parentType,proto3,enum=kith.v1.Conversation_Type" json:"parent_type,omitempty"` // For a thread of a group or channel, that chat's type. Otherwise unset.
+	HasThreads        bool                    `protobuf:"varint,49,opt,name=has_threads,json=hasThreads,proto3" json:"has_threads,omitempty"`                                // Whether a thread has ever been opened in this group or channel.
+	Comments          bool                    `protobuf:"varint,50,opt,name=comments,proto3" json:"comments,omitempty"`                                                      // Whether a channel's subscribers can comment on its posts.
+	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"`             // Set only for tribes.
+	Username          string                  `protobuf:"bytes,44,opt,name=username,proto3" json:"username,omitempty"`                                                       // The username of a public group or channel. Empty while it is private.
 	// The seq at which the chat last became public, or 0. Visitors and later members cannot read earlier
 	// events, even after the chat becomes private again.
 	PublicFrom uint64 `protobuf:"varint,45,opt,name=public_from,json=publicFrom,proto3" json:"public_from,omitempty"`
@@ -1529,6 +1532,27 @@ func (x *Conversation) GetPost() uint64 {
 		return x.Post
 	}
 	return 0
+}
+
+func (x *Conversation) GetParentType() Conversation_Type {
+	if x != nil {
+		return x.ParentType
+	}
+	return Conversation_TYPE_UNSPECIFIED
+}
+
+func (x *Conversation) GetHasThreads() bool {
+	if x != nil {
+		return x.HasThreads
+	}
+	return false
+}
+
+func (x *Conversation) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
 }
 
 func (x *Conversation) GetVisibility() Conversation_Visibility {
@@ -2178,7 +2202,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x93\x0e\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x99\x0f\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2214,7 +2238,12 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x13auto_delete_seconds\x18\x19 \x01(\rR\x11autoDeleteSeconds\x12)\n" +
 	"\x05roles\x18\x1a \x03(\v2\x13.kith.v1.CustomRoleR\x05roles\x12\x1b\n" +
 	"\tparent_id\x18\x1b \x01(\x04R\bparentId\x12\x12\n" +
-	"\x04post\x18\x1c \x01(\x04R\x04post\x12@\n" +
+	"\x04post\x18\x1c \x01(\x04R\x04post\x12A\n" +
+	"\vparent_type\x180 \x01(\x0e2\x1a.kith.v1.Conversation.TypeB\x04\xb0\xb5\x18\x01R\n" +
+	"parentType\x12%\n" +
+	"\vhas_threads\x181 \x01(\bB\x04\xb0\xb5\x18\x01R\n" +
+	"hasThreads\x12\x1a\n" +
+	"\bcomments\x182 \x01(\bR\bcomments\x12@\n" +
 	"\n" +
 	"visibility\x18\x1d \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
 	"visibility\x12\x1a\n" +
@@ -2370,17 +2399,18 @@ var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	21, // 10: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
 	2,  // 11: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
 	8,  // 12: kith.v1.Conversation.roles:type_name -> kith.v1.CustomRole
-	6,  // 13: kith.v1.Conversation.visibility:type_name -> kith.v1.Conversation.Visibility
-	0,  // 14: kith.v1.Permissions.send:type_name -> kith.v1.Role
-	0,  // 15: kith.v1.Permissions.invite:type_name -> kith.v1.Role
-	0,  // 16: kith.v1.Permissions.change_info:type_name -> kith.v1.Role
-	0,  // 17: kith.v1.Permissions.pin:type_name -> kith.v1.Role
-	3,  // 18: kith.v1.Permissions.withheld:type_name -> kith.v1.Right.Kind
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	5,  // 13: kith.v1.Conversation.parent_type:type_name -> kith.v1.Conversation.Type
+	6,  // 14: kith.v1.Conversation.visibility:type_name -> kith.v1.Conversation.Visibility
+	0,  // 15: kith.v1.Permissions.send:type_name -> kith.v1.Role
+	0,  // 16: kith.v1.Permissions.invite:type_name -> kith.v1.Role
+	0,  // 17: kith.v1.Permissions.change_info:type_name -> kith.v1.Role
+	0,  // 18: kith.v1.Permissions.pin:type_name -> kith.v1.Role
+	3,  // 19: kith.v1.Permissions.withheld:type_name -> kith.v1.Right.Kind
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_actors_conversation_conversation_proto_init() }

@@ -310,6 +310,9 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	r.ParentId = m.ParentId
 	r.Post = m.Post
+	r.ParentType = m.ParentType
+	r.HasThreads = m.HasThreads
+	r.Comments = m.Comments
 	r.Visibility = m.Visibility
 	r.Username = m.Username
 	r.PublicFrom = m.PublicFrom
@@ -1308,6 +1311,37 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x5
 		i--
 		dAtA[i] = 0xe8
+	}
+	if m.Comments {
+		i--
+		if m.Comments {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0x90
+	}
+	if m.HasThreads {
+		i--
+		if m.HasThreads {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0x88
+	}
+	if m.ParentType != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ParentType))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0x80
 	}
 	if len(m.Bots) > 0 {
 		var pksize2 int
@@ -2534,6 +2568,15 @@ func (m *Conversation) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if m.ParentType != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ParentType))
+	}
+	if m.HasThreads {
+		n += 3
+	}
+	if m.Comments {
+		n += 3
 	}
 	if m.MaxMembers != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.MaxMembers))
@@ -5682,6 +5725,65 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Bots", wireType)
 			}
+		case 48:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ParentType", wireType)
+			}
+			m.ParentType = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ParentType |= Conversation_Type(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 49:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasThreads", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasThreads = bool(v != 0)
+		case 50:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Comments", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Comments = bool(v != 0)
 		case 93:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field MaxMembers", wireType)

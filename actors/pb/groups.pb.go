@@ -347,6 +347,7 @@ type GetGroupResponse struct {
 	Role          Role              `protobuf:"varint,9,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`               // The caller's rank. Unset for non-members.
 	Type          Conversation_Type `protobuf:"varint,10,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"` // GROUP, CHANNEL or TRIBE.
 	Signatures    bool              `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Channels only: whether posts show their author.
+	Comments      bool              `protobuf:"varint,35,opt,name=comments,proto3" json:"comments,omitempty"`                        // Channels only: whether subscribers can comment on posts.
 	// Whether the conversation is large. A large conversation sends events only to subscribed clients, so
 	// subscribe to it while it is on screen.
 	Large         bool          `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
@@ -481,6 +482,13 @@ func (x *GetGroupResponse) GetType() Conversation_Type {
 func (x *GetGroupResponse) GetSignatures() bool {
 	if x != nil {
 		return x.Signatures
+	}
+	return false
+}
+
+func (x *GetGroupResponse) GetComments() bool {
+	if x != nil {
+		return x.Comments
 	}
 	return false
 }
@@ -5162,7 +5170,7 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\x04link\x18\x02 \x01(\tR\x04link\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xf6\a\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\x92\b\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -5179,7 +5187,8 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	" \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\v \x01(\bR\n" +
-	"signatures\x12\x14\n" +
+	"signatures\x12\x1a\n" +
+	"\bcomments\x18# \x01(\bR\bcomments\x12\x14\n" +
 	"\x05large\x18\f \x01(\bR\x05large\x12\x1a\n" +
 	"\busername\x18\x1a \x01(\tR\busername\x12\x1c\n" +
 	"\tprotected\x18\x1b \x01(\bR\tprotected\x12+\n" +

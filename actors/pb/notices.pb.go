@@ -352,8 +352,9 @@ type NotifyOfPostRequest struct {
 	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	Date           uint32                 `protobuf:"varint,5,opt,name=date,proto3" json:"date,omitempty"`
 	Comment        uint64                 `protobuf:"varint,6,opt,name=comment,proto3" json:"comment,omitempty"`
-	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Withdraws the cause, because it was deleted or no longer applies.
-	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                // The ID of the user who caused the notice. Defaults to the caller.
+	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`         // Withdraws the cause, because it was deleted or no longer applies.
+	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                        // The ID of the user who caused the notice. Defaults to the caller.
+	InChat         bool                   `protobuf:"varint,9,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"` // See PostNotice.in_chat.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -442,6 +443,13 @@ func (x *NotifyOfPostRequest) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *NotifyOfPostRequest) GetInChat() bool {
+	if x != nil {
+		return x.InChat
+	}
+	return false
 }
 
 type NotifyOfPostResponse struct {
@@ -864,7 +872,7 @@ func (x *PersonNotice) GetSeq() uint64 {
 // notices are marked as read.
 type ActivityChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Unread        uint32                 `protobuf:"varint,1,opt,name=unread,proto3" json:"unread,omitempty"` // Number of unread notices.
+	Unread        uint32                 `protobuf:"varint,1,opt,name=unread,proto3" json:"unread,omitempty"` // Number of unread notices, except those with `in_chat`.
 	Notice        *PostNotice            `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"`  // The changed notice. Unset if notices were marked as read.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -927,6 +935,9 @@ type PostNotice struct {
 	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"`           // The number of the meetup date, or zero.
 	Comment        uint64                 `protobuf:"varint,7,opt,name=comment,proto3" json:"comment,omitempty"`     // The comment's seq in its thread, or zero.
 	Withdrawn      bool                   `protobuf:"varint,8,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Whether the notice no longer applies. List omits withdrawn notices.
+	// Whether the notice is about a thread of a group or channel. `conversation_id` is then that chat, `seq` is the
+	// thread's root, and COMMENTED means that a thread that the user follows has unread replies.
+	InChat bool `protobuf:"varint,11,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"`
 	// `causes` and `alert_at` are internal, and are never sent to clients.
 	Causes        []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
 	AlertAt       int64               `protobuf:"varint,10,opt,name=alert_at,json=alertAt,proto3" json:"alert_at,omitempty"` // The time of the latest or next scheduled alert, in Unix milliseconds.
@@ -1016,6 +1027,13 @@ func (x *PostNotice) GetComment() uint64 {
 func (x *PostNotice) GetWithdrawn() bool {
 	if x != nil {
 		return x.Withdrawn
+	}
+	return false
+}
+
+func (x *PostNotice) GetInChat() bool {
+	if x != nil {
+		return x.InChat
 	}
 	return false
 }
@@ -1245,7 +1263,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1a\n" +
-	"\x18MarkActivitySeenResponse\"\xf0\x01\n" +
+	"\x18MarkActivitySeenResponse\"\x89\x02\n" +
 	"\x13NotifyOfPostRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -1254,7 +1272,8 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x04date\x18\x05 \x01(\rR\x04date\x12\x18\n" +
 	"\acomment\x18\x06 \x01(\x04R\acomment\x12\x1c\n" +
 	"\twithdrawn\x18\a \x01(\bR\twithdrawn\x12\x0e\n" +
-	"\x02by\x18\b \x01(\tR\x02by\"\x16\n" +
+	"\x02by\x18\b \x01(\tR\x02by\x12\x17\n" +
+	"\ain_chat\x18\t \x01(\bR\x06inChat\"\x16\n" +
 	"\x14NotifyOfPostResponse\"\x1a\n" +
 	"\x18ListPersonNoticesRequest\"L\n" +
 	"\x19ListPersonNoticesResponse\x12/\n" +
@@ -1287,7 +1306,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x0eCONTACT_JOINED\x10\x06:v\x9a\xb5\x18r\b\xb8\x06\x1a4to notify you of new friends, followers and contacts*\x0fpeople/activity0\x01@\x01J\x02\a\x03R\x04kindR\x04userX\x01b\factivity_ttlr\x02at\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\x9b\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xb4\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -1297,7 +1316,8 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x06unread\x18\x05 \x01(\bR\x06unread\x12\x12\n" +
 	"\x04date\x18\x06 \x01(\rR\x04date\x12\x18\n" +
 	"\acomment\x18\a \x01(\x04R\acomment\x12\x1c\n" +
-	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x127\n" +
+	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x12\x17\n" +
+	"\ain_chat\x18\v \x01(\bR\x06inChat\x127\n" +
 	"\x06causes\x18\t \x03(\v2\x19.kith.v1.PostNotice.CauseB\x04\xb0\xb5\x18\x01R\x06causes\x12\x1f\n" +
 	"\balert_at\x18\n" +
 	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aalertAt\x1ap\n" +

@@ -328,21 +328,25 @@ func (x *PostAccessRequest) GetUserId() string {
 }
 
 type PostAccessResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reads         bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                   // Whether the user can read the post. If false, all other fields are empty.
-	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                 // Whether the user is a member of the tribe or page.
-	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                           // Whether the user can read all comments, regardless of blocks.
-	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`  // The user's rights in the thread.
-	CommentError  *ErrorInfo             `protobuf:"bytes,13,opt,name=comment_error,json=commentError,proto3" json:"comment_error,omitempty"` // Why the member cannot comment. Absent if commenting is allowed.
-	Author        string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
-	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // The member count of the tribe or page.
-	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // Whether comments are turned off.
-	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
-	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`         // The user's member number.
-	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`       // See PostSettings.widened.
-	Restricted    bool                   `protobuf:"varint,12,opt,name=restricted,proto3" json:"restricted,omitempty"` // Whether the post's audience is narrower than all members.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Reads        bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                   // Whether the user can read the post. If false, all other fields are empty.
+	Member       bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                 // Whether the user is a member of the tribe or page.
+	Moderates    bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                           // Whether the user can read all comments, regardless of blocks.
+	Rights       []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`  // The user's rights in the thread.
+	CommentError *ErrorInfo             `protobuf:"bytes,13,opt,name=comment_error,json=commentError,proto3" json:"comment_error,omitempty"` // Why the member cannot comment. Absent if commenting is allowed.
+	Author       string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
+	Members      uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // The member count of the tribe or page.
+	Closed       bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // Whether comments are turned off.
+	Page         bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
+	Number       uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`         // The user's member number.
+	Widened      uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`       // See PostSettings.widened.
+	Restricted   bool                   `protobuf:"varint,12,opt,name=restricted,proto3" json:"restricted,omitempty"` // Whether the post's audience is narrower than all members.
+	// The next fields are set only for a message in a group or channel.
+	ChatType          Conversation_Type `protobuf:"varint,14,opt,name=chat_type,json=chatType,proto3,enum=kith.v1.Conversation_Type" json:"chat_type,omitempty"`
+	AutoDeleteSeconds uint32            `protobuf:"varint,15,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	SlowModeSeconds   uint32            `protobuf:"varint,16,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // Zero if the user is exempt.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PostAccessResponse) Reset() {
@@ -457,6 +461,27 @@ func (x *PostAccessResponse) GetRestricted() bool {
 		return x.Restricted
 	}
 	return false
+}
+
+func (x *PostAccessResponse) GetChatType() Conversation_Type {
+	if x != nil {
+		return x.ChatType
+	}
+	return Conversation_TYPE_UNSPECIFIED
+}
+
+func (x *PostAccessResponse) GetAutoDeleteSeconds() uint32 {
+	if x != nil {
+		return x.AutoDeleteSeconds
+	}
+	return 0
+}
+
+func (x *PostAccessResponse) GetSlowModeSeconds() uint32 {
+	if x != nil {
+		return x.SlowModeSeconds
+	}
+	return 0
 }
 
 type MayReadPostRequest struct {
@@ -611,7 +636,7 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\x11PostAccessRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xfc\x02\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x91\x04\n" +
 	"\x12PostAccessResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -627,7 +652,10 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\awidened\x18\v \x01(\rR\awidened\x12\x1e\n" +
 	"\n" +
 	"restricted\x18\f \x01(\bR\n" +
-	"restrictedJ\x04\b\x05\x10\x06\"o\n" +
+	"restricted\x127\n" +
+	"\tchat_type\x18\x0e \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\bchatType\x12.\n" +
+	"\x13auto_delete_seconds\x18\x0f \x01(\rR\x11autoDeleteSeconds\x12*\n" +
+	"\x11slow_mode_seconds\x18\x10 \x01(\rR\x0fslowModeSecondsJ\x04\b\x05\x10\x06\"o\n" +
 	"\x12MayReadPostRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
@@ -666,7 +694,8 @@ var file_actors_feature_community_posts_post_items_proto_goTypes = []any{
 	(*Generated)(nil),           // 11: kith.v1.Generated
 	(Right_Kind)(0),             // 12: kith.v1.Right.Kind
 	(*ErrorInfo)(nil),           // 13: kith.v1.ErrorInfo
-	(Readers_Kind)(0),           // 14: kith.v1.Readers.Kind
+	(Conversation_Type)(0),      // 14: kith.v1.Conversation.Type
+	(Readers_Kind)(0),           // 15: kith.v1.Readers.Kind
 }
 var file_actors_feature_community_posts_post_items_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
@@ -678,12 +707,13 @@ var file_actors_feature_community_posts_post_items_proto_depIdxs = []int32{
 	0,  // 6: kith.v1.ListPostsResponse.posts:type_name -> kith.v1.PostItem
 	12, // 7: kith.v1.PostAccessResponse.rights:type_name -> kith.v1.Right.Kind
 	13, // 8: kith.v1.PostAccessResponse.comment_error:type_name -> kith.v1.ErrorInfo
-	14, // 9: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	14, // 9: kith.v1.PostAccessResponse.chat_type:type_name -> kith.v1.Conversation.Type
+	15, // 10: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_community_posts_post_items_proto_init() }

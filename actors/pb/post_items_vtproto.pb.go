@@ -119,6 +119,9 @@ func (m *PostAccessResponse) CloneVT() *PostAccessResponse {
 	r.Number = m.Number
 	r.Widened = m.Widened
 	r.Restricted = m.Restricted
+	r.ChatType = m.ChatType
+	r.AutoDeleteSeconds = m.AutoDeleteSeconds
+	r.SlowModeSeconds = m.SlowModeSeconds
 	if rhs := m.Rights; rhs != nil {
 		tmpContainer := make([]Right_Kind, len(rhs))
 		copy(tmpContainer, rhs)
@@ -488,6 +491,23 @@ func (m *PostAccessResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.SlowModeSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SlowModeSeconds))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x80
+	}
+	if m.AutoDeleteSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AutoDeleteSeconds))
+		i--
+		dAtA[i] = 0x78
+	}
+	if m.ChatType != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ChatType))
+		i--
+		dAtA[i] = 0x70
 	}
 	if m.CommentError != nil {
 		size, err := m.CommentError.MarshalToSizedBufferVT(dAtA[:i])
@@ -879,6 +899,15 @@ func (m *PostAccessResponse) SizeVT() (n int) {
 	if m.CommentError != nil {
 		l = m.CommentError.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.ChatType != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ChatType))
+	}
+	if m.AutoDeleteSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AutoDeleteSeconds))
+	}
+	if m.SlowModeSeconds != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.SlowModeSeconds))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2042,6 +2071,63 @@ func (m *PostAccessResponse) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 14:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ChatType", wireType)
+			}
+			m.ChatType = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ChatType |= Conversation_Type(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 15:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AutoDeleteSeconds", wireType)
+			}
+			m.AutoDeleteSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AutoDeleteSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 16:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SlowModeSeconds", wireType)
+			}
+			m.SlowModeSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SlowModeSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1053,6 +1053,7 @@ type DialogInfo struct {
 	// The minimum rank for each action. Absent for a direct conversation, where both users have all of these
 	// permissions.
 	Permissions *Permissions `protobuf:"bytes,6,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	Comments    bool         `protobuf:"varint,15,opt,name=comments,proto3" json:"comments,omitempty"`    // Whether a channel's subscribers can comment on its posts.
 	Signatures  bool         `protobuf:"varint,7,opt,name=signatures,proto3" json:"signatures,omitempty"` // Whether a channel's posts show their authors.
 	// Whether content protection prevents forwarding. Clients should also disable copying.
 	Protected     bool `protobuf:"varint,8,opt,name=protected,proto3" json:"protected,omitempty"`
@@ -1149,6 +1150,13 @@ func (x *DialogInfo) GetPermissions() *Permissions {
 		return x.Permissions
 	}
 	return nil
+}
+
+func (x *DialogInfo) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
 }
 
 func (x *DialogInfo) GetSignatures() bool {
@@ -1793,7 +1801,7 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
 	"\x02at\x18\b \x01(\x03R\x02at\x12+\n" +
-	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xdf\x04\n" +
+	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xfb\x04\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1802,7 +1810,8 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\amembers\x18\x03 \x01(\rR\amembers\x12\x14\n" +
 	"\x05large\x18\x04 \x01(\bR\x05large\x12!\n" +
 	"\x04role\x18\x05 \x01(\x0e2\r.kith.v1.RoleR\x04role\x126\n" +
-	"\vpermissions\x18\x06 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12\x1e\n" +
+	"\vpermissions\x18\x06 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12\x1a\n" +
+	"\bcomments\x18\x0f \x01(\bR\bcomments\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\a \x01(\bR\n" +
 	"signatures\x12\x1c\n" +

@@ -382,6 +382,7 @@ func (m *DialogInfo) CloneVT() *DialogInfo {
 	r.Large = m.Large
 	r.Role = m.Role
 	r.Permissions = m.Permissions.CloneVT()
+	r.Comments = m.Comments
 	r.Signatures = m.Signatures
 	r.Protected = m.Protected
 	r.ProtectedByMe = m.ProtectedByMe
@@ -1522,6 +1523,16 @@ func (m *DialogInfo) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x9a
 	}
+	if m.Comments {
+		i--
+		if m.Comments {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x78
+	}
 	if m.Encrypted {
 		i--
 		if m.Encrypted {
@@ -2451,6 +2462,9 @@ func (m *DialogInfo) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Encrypted {
+		n += 2
+	}
+	if m.Comments {
 		n += 2
 	}
 	l = len(m.Username)
@@ -4941,6 +4955,26 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Encrypted = bool(v != 0)
+		case 15:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Comments", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Comments = bool(v != 0)
 		case 19:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Username", wireType)

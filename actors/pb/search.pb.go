@@ -1530,10 +1530,11 @@ func (x *SearchThreadsRequest) GetConversationId() uint64 {
 }
 
 type SearchThreadsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Threads       uint32                 `protobuf:"varint,1,opt,name=threads,proto3" json:"threads,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Threads        uint32                 `protobuf:"varint,1,opt,name=threads,proto3" json:"threads,omitempty"`
+	MayHaveThreads bool                   `protobuf:"varint,2,opt,name=may_have_threads,json=mayHaveThreads,proto3" json:"may_have_threads,omitempty"` // False for a chat in which no thread was ever opened.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SearchThreadsResponse) Reset() {
@@ -1571,6 +1572,13 @@ func (x *SearchThreadsResponse) GetThreads() uint32 {
 		return x.Threads
 	}
 	return 0
+}
+
+func (x *SearchThreadsResponse) GetMayHaveThreads() bool {
+	if x != nil {
+		return x.MayHaveThreads
+	}
+	return false
 }
 
 type SearchTitleRequest struct {
@@ -1940,9 +1948,10 @@ const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\x12\x1a\n" +
 	"\bcomments\x18\x05 \x01(\rR\bcomments\"?\n" +
 	"\x14SearchThreadsRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"1\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"[\n" +
 	"\x15SearchThreadsResponse\x12\x18\n" +
-	"\athreads\x18\x01 \x01(\rR\athreads\"=\n" +
+	"\athreads\x18\x01 \x01(\rR\athreads\x12(\n" +
+	"\x10may_have_threads\x18\x02 \x01(\bR\x0emayHaveThreads\"=\n" +
 	"\x12SearchTitleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"]\n" +
 	"\x11RateDialogRequest\x12'\n" +

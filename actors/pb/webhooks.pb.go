@@ -456,6 +456,7 @@ type CallbackMessage struct {
 	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`    // Unix milliseconds. Zero before sending.
 	Content        *Content               `protobuf:"bytes,7,opt,name=content,proto3" json:"content,omitempty"`
 	RevokedSeq     uint64                 `protobuf:"varint,8,opt,name=revoked_seq,json=revokedSeq,proto3" json:"revoked_seq,omitempty"` // For a revocation, the seq of the revoked message.
+	ParentId       uint64                 `protobuf:"varint,9,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`       // For a reply in a thread, its group or channel. `type` is then that chat's type.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -542,6 +543,13 @@ func (x *CallbackMessage) GetContent() *Content {
 func (x *CallbackMessage) GetRevokedSeq() uint64 {
 	if x != nil {
 		return x.RevokedSeq
+	}
+	return 0
+}
+
+func (x *CallbackMessage) GetParentId() uint64 {
+	if x != nil {
+		return x.ParentId
 	}
 	return 0
 }
@@ -812,7 +820,7 @@ const file_actors_feature_platform_webhooks_webhooks_proto_rawDesc = "" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04busy\x18\x03 \x01(\bR\x04busy\"\x81\x02\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy\"\x9e\x02\n" +
 	"\x0fCallbackMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -822,7 +830,8 @@ const file_actors_feature_platform_webhooks_webhooks_proto_rawDesc = "" +
 	"\x02at\x18\x06 \x01(\x03R\x02at\x12*\n" +
 	"\acontent\x18\a \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1f\n" +
 	"\vrevoked_seq\x18\b \x01(\x04R\n" +
-	"revokedSeq\"F\n" +
+	"revokedSeq\x12\x1b\n" +
+	"\tparent_id\x18\t \x01(\x04R\bparentId\"F\n" +
 	"\x0ePreSendRequest\x124\n" +
 	"\bmessages\x18\x01 \x03(\v2\x18.kith.v1.CallbackMessageR\bmessages\"\x99\x01\n" +
 	"\x0fPreSendResponse\x12\x18\n" +

@@ -14,6 +14,8 @@ func MessageSubject(v entity.Viewer, seq uint64) (subject *pb.CaseSubject, paren
 	case conversation.HasPosts(v):
 		subject.Type = pb.CaseSubject_POST
 		parent = v.Self().ID
+	case conversation.IsChatThread(v): // Only tribes have their own moderation queue.
+		parent = 0
 	case conversation.IsThread(v):
 		subject.Type = pb.CaseSubject_COMMENT
 	}

@@ -44,7 +44,7 @@ func (s *Session) recheckWatched() {
 
 // onSignal triggers the access rechecks that a signal calls for. The caller holds mu.
 func (s *Session) onSignal(e *entity.Event, named bool) {
-	switch e.Body.(type) {
+	switch body := e.Body.(type) {
 	case *pb.AccessChanged:
 		if named {
 			s.recheckWatched()
@@ -52,6 +52,11 @@ func (s *Session) onSignal(e *entity.Event, named bool) {
 			s.recheck(s.find(e.Ref))
 		}
 	case *pb.Commented:
+		// A thread publishes no events. Reading them from its log checks the user's access each time.
+		if c := s.find(e.Ref); c != nil && c.watched && !c.ending && body.Head > c.head {
+			c.head = body.Head
+			s.behind = true
+		}
 		if (uint64(e.At)/1000+s.caller.Number)%recheckEvery == 0 {
 			s.recheck(s.find(e.Ref))
 		}

@@ -34,7 +34,9 @@ type CreateChannelRequest struct {
 	// Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery.
 	Public bool `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`
 	// Shows the author on each post.
-	Signatures    bool `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"`
+	Signatures bool `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"`
+	// Lets subscribers comment on posts. See Threads.
+	Comments      bool `protobuf:"varint,6,opt,name=comments,proto3" json:"comments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -111,6 +113,13 @@ func (x *CreateChannelRequest) GetSignatures() bool {
 	return false
 }
 
+func (x *CreateChannelRequest) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
+}
+
 type CreateChannelResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -161,8 +170,10 @@ type ChangeChannelRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Signatures     *bool                  `protobuf:"varint,3,opt,name=signatures,proto3,oneof" json:"signatures,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// After comments are turned off, existing ones stay readable.
+	Comments      *bool `protobuf:"varint,4,opt,name=comments,proto3,oneof" json:"comments,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangeChannelRequest) Reset() {
@@ -212,6 +223,13 @@ func (x *ChangeChannelRequest) GetRequestId() string {
 func (x *ChangeChannelRequest) GetSignatures() bool {
 	if x != nil && x.Signatures != nil {
 		return *x.Signatures
+	}
+	return false
+}
+
+func (x *ChangeChannelRequest) GetComments() bool {
+	if x != nil && x.Comments != nil {
+		return *x.Comments
 	}
 	return false
 }
@@ -623,10 +641,13 @@ func (*AdminsChanged) Descriptor() ([]byte, []int) {
 // ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
 // values.
 type ChannelChanged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Signatures    bool                   `protobuf:"varint,1,opt,name=signatures,proto3" json:"signatures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Signatures bool                   `protobuf:"varint,1,opt,name=signatures,proto3" json:"signatures,omitempty"`
+	Comments   bool                   `protobuf:"varint,2,opt,name=comments,proto3" json:"comments,omitempty"`
+	// Whether `comments` is the setting that has changed. Otherwise it is `signatures`.
+	CommentsChanged bool `protobuf:"varint,3,opt,name=comments_changed,json=commentsChanged,proto3" json:"comments_changed,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ChannelChanged) Reset() {
@@ -666,11 +687,25 @@ func (x *ChannelChanged) GetSignatures() bool {
 	return false
 }
 
+func (x *ChannelChanged) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
+}
+
+func (x *ChannelChanged) GetCommentsChanged() bool {
+	if x != nil {
+		return x.CommentsChanged
+	}
+	return false
+}
+
 var File_kith_api_v1_channels_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_channels_proto_rawDesc = "" +
 	"\n" +
-	"\x1akith/api/v1/channels.proto\x12\vkith.api.v1\"\xb9\x01\n" +
+	"\x1akith/api/v1/channels.proto\x12\vkith.api.v1\"\xd5\x01\n" +
 	"\x14CreateChannelRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
@@ -680,17 +715,20 @@ const file_kith_api_v1_channels_proto_rawDesc = "" +
 	"\x06public\x18\x04 \x01(\bR\x06public\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x05 \x01(\bR\n" +
-	"signatures\"@\n" +
+	"signatures\x12\x1a\n" +
+	"\bcomments\x18\x06 \x01(\bR\bcomments\"@\n" +
 	"\x15CreateChannelResponse\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x92\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xc0\x01\n" +
 	"\x14ChangeChannelRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12#\n" +
 	"\n" +
 	"signatures\x18\x03 \x01(\bH\x00R\n" +
-	"signatures\x88\x01\x01B\r\n" +
-	"\v_signatures\"\x17\n" +
+	"signatures\x88\x01\x01\x12\x1f\n" +
+	"\bcomments\x18\x04 \x01(\bH\x01R\bcomments\x88\x01\x01B\r\n" +
+	"\v_signaturesB\v\n" +
+	"\t_comments\"\x17\n" +
 	"\x15ChangeChannelResponse\"g\n" +
 	"\vViewRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -709,11 +747,13 @@ const file_kith_api_v1_channels_proto_rawDesc = "" +
 	"\x0eChannelCreated\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x10\n" +
 	"\x0eSubscriberLeft\"\x0f\n" +
-	"\rAdminsChanged\"0\n" +
+	"\rAdminsChanged\"w\n" +
 	"\x0eChannelChanged\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x01 \x01(\bR\n" +
-	"signatures2\xae\x02\n" +
+	"signatures\x12\x1a\n" +
+	"\bcomments\x18\x02 \x01(\bR\bcomments\x12)\n" +
+	"\x10comments_changed\x18\x03 \x01(\bR\x0fcommentsChanged2\xae\x02\n" +
 	"\bChannels\x12O\n" +
 	"\x06Create\x12!.kith.api.v1.CreateChannelRequest\x1a\".kith.api.v1.CreateChannelResponse\x12O\n" +
 	"\x06Change\x12!.kith.api.v1.ChangeChannelRequest\x1a\".kith.api.v1.ChangeChannelResponse\x12;\n" +

@@ -277,15 +277,17 @@ func (x *ListCommentsRequest) GetFrom() uint64 {
 	return 0
 }
 
-// Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
-// second.
+// Commented is sent to a thread's subscribers when comments are added, edited or deleted. It is sent at most once per
+// second, or four times per second in a group or channel.
 type Commented struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of comments in the thread, including replies.
 	Total uint32 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
 	// Whether the thread is too active, or its audience too large, for automatic reloading. If true, show
 	// the number of new comments and load them only when the user asks.
-	Busy          bool `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"`
+	Busy bool `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"`
+	// In a thread of a group or channel, the seq of its last event. The server then sends the events up to it.
+	Head          uint64 `protobuf:"varint,3,opt,name=head,proto3" json:"head,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -334,6 +336,13 @@ func (x *Commented) GetBusy() bool {
 	return false
 }
 
+func (x *Commented) GetHead() uint64 {
+	if x != nil {
+		return x.Head
+	}
+	return 0
+}
+
 var File_kith_api_v1_comments_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_comments_proto_rawDesc = "" +
@@ -358,10 +367,11 @@ const file_kith_api_v1_comments_proto_rawDesc = "" +
 	"\x06OLDEST\x10\x01\x12\n" +
 	"\n" +
 	"\x06LATEST\x10\x02\x12\a\n" +
-	"\x03HOT\x10\x03\"5\n" +
+	"\x03HOT\x10\x03\"I\n" +
 	"\tCommented\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x12\n" +
-	"\x04busy\x18\x02 \x01(\bR\x04busy2\xa5\x01\n" +
+	"\x04busy\x18\x02 \x01(\bR\x04busy\x12\x12\n" +
+	"\x04head\x18\x03 \x01(\x04R\x04head2\xa5\x01\n" +
 	"\bComments\x12G\n" +
 	"\x04Open\x12\x1e.kith.api.v1.OpenThreadRequest\x1a\x1f.kith.api.v1.OpenThreadResponse\x12P\n" +
 	"\x04List\x12 .kith.api.v1.ListCommentsRequest\x1a!.kith.api.v1.ListCommentsResponse\"\x03\x90\x02\x01B>\n" +

@@ -380,7 +380,7 @@ const (
 	Conversation_PAGE Conversation_Type = 4
 	// A community whose messages are posts.
 	Conversation_TRIBE Conversation_Type = 5
-	// The comments on a post.
+	// The comments on a post, or the replies to a message in a group or channel.
 	Conversation_THREAD Conversation_Type = 6
 	// A live chat whose messages are not stored.
 	Conversation_ROOM Conversation_Type = 7

@@ -222,6 +222,8 @@ const (
 	EventType_EVENT_TYPE_COMMENTED EventType = 633
 	// The event's body is ActivityChanged.
 	EventType_EVENT_TYPE_ACTIVITY_CHANGED EventType = 634
+	// The signal's body is ThreadChanged.
+	EventType_EVENT_TYPE_THREAD_CHANGED EventType = 635
 	// The event's body is FavouritesChanged.
 	EventType_EVENT_TYPE_FAVOURITES_CHANGED EventType = 640
 	// The signal's body is RoomMessage.
@@ -427,6 +429,7 @@ var (
 		624:  "EVENT_TYPE_POST_CHANGED",
 		633:  "EVENT_TYPE_COMMENTED",
 		634:  "EVENT_TYPE_ACTIVITY_CHANGED",
+		635:  "EVENT_TYPE_THREAD_CHANGED",
 		640:  "EVENT_TYPE_FAVOURITES_CHANGED",
 		656:  "EVENT_TYPE_ROOM_MESSAGE",
 		657:  "EVENT_TYPE_ROOM_OCCUPANCY",
@@ -578,6 +581,7 @@ var (
 		"EVENT_TYPE_POST_CHANGED":                   624,
 		"EVENT_TYPE_COMMENTED":                      633,
 		"EVENT_TYPE_ACTIVITY_CHANGED":               634,
+		"EVENT_TYPE_THREAD_CHANGED":                 635,
 		"EVENT_TYPE_FAVOURITES_CHANGED":             640,
 		"EVENT_TYPE_ROOM_MESSAGE":                   656,
 		"EVENT_TYPE_ROOM_OCCUPANCY":                 657,
@@ -663,7 +667,7 @@ var File_kith_api_v1_event_type_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\n" +
-	"\x1ckith/api/v1/event_type.proto\x12\vkith.api.v1*\xdd%\n" +
+	"\x1ckith/api/v1/event_type.proto\x12\vkith.api.v1*\xfd%\n" +
 	"\tEventType\x12\x1a\n" +
 	"\x16EVENT_TYPE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fEVENT_TYPE_HOLE\x10\x01\x12\x19\n" +
@@ -762,7 +766,8 @@ const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\x1aEVENT_TYPE_REPORTS_CHANGED\x10\xe6\x04\x12\x1c\n" +
 	"\x17EVENT_TYPE_POST_CHANGED\x10\xf0\x04\x12\x19\n" +
 	"\x14EVENT_TYPE_COMMENTED\x10\xf9\x04\x12 \n" +
-	"\x1bEVENT_TYPE_ACTIVITY_CHANGED\x10\xfa\x04\x12\"\n" +
+	"\x1bEVENT_TYPE_ACTIVITY_CHANGED\x10\xfa\x04\x12\x1e\n" +
+	"\x19EVENT_TYPE_THREAD_CHANGED\x10\xfb\x04\x12\"\n" +
 	"\x1dEVENT_TYPE_FAVOURITES_CHANGED\x10\x80\x05\x12\x1c\n" +
 	"\x17EVENT_TYPE_ROOM_MESSAGE\x10\x90\x05\x12\x1e\n" +
 	"\x19EVENT_TYPE_ROOM_OCCUPANCY\x10\x91\x05\x12\x1c\n" +

@@ -308,6 +308,8 @@ type GetGroupResponse struct {
 	Type Conversation_Type `protobuf:"varint,10,opt,name=type,proto3,enum=kith.api.v1.Conversation_Type" json:"type,omitempty"`
 	// Channels only: whether posts show their author.
 	Signatures bool `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`
+	// Channels only: whether subscribers can comment on posts.
+	Comments bool `protobuf:"varint,35,opt,name=comments,proto3" json:"comments,omitempty"`
 	// Whether the conversation is large. A large conversation sends events only to subscribed clients, so
 	// subscribe to it while it is on screen.
 	Large bool `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
@@ -454,6 +456,13 @@ func (x *GetGroupResponse) GetType() Conversation_Type {
 func (x *GetGroupResponse) GetSignatures() bool {
 	if x != nil {
 		return x.Signatures
+	}
+	return false
+}
+
+func (x *GetGroupResponse) GetComments() bool {
+	if x != nil {
+		return x.Comments
 	}
 	return false
 }
@@ -3573,7 +3582,7 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\x90\b\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xac\b\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3590,7 +3599,8 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	" \x01(\x0e2\x1e.kith.api.v1.Conversation.TypeR\x04type\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\v \x01(\bR\n" +
-	"signatures\x12\x14\n" +
+	"signatures\x12\x1a\n" +
+	"\bcomments\x18# \x01(\bR\bcomments\x12\x14\n" +
 	"\x05large\x18\f \x01(\bR\x05large\x12\x1a\n" +
 	"\busername\x18\x1a \x01(\tR\busername\x12\x1c\n" +
 	"\tprotected\x18\x1b \x01(\bR\tprotected\x12/\n" +

@@ -667,7 +667,7 @@ func (x *PersonNotice) GetSeq() uint64 {
 // notices are marked as read.
 type ActivityChanged struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of unread notices.
+	// Number of unread notices, except those with `in_chat`.
 	Unread uint32 `protobuf:"varint,1,opt,name=unread,proto3" json:"unread,omitempty"`
 	// The changed notice. Unset if notices were marked as read.
 	Notice        *PostNotice `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"`
@@ -738,6 +738,9 @@ type PostNotice struct {
 	Comment uint64 `protobuf:"varint,7,opt,name=comment,proto3" json:"comment,omitempty"`
 	// Whether the notice no longer applies. List omits withdrawn notices.
 	Withdrawn bool `protobuf:"varint,8,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	// Whether the notice is about a thread of a group or channel. `conversation_id` is then that chat, `seq` is the
+	// thread's root, and COMMENTED means that a thread that the user follows has unread replies.
+	InChat bool `protobuf:"varint,11,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"`
 	// `causes` and `alert_at` are internal, and are never sent to clients.
 	Causes []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
 	// The time of the latest or next scheduled alert, in Unix milliseconds.
@@ -828,6 +831,13 @@ func (x *PostNotice) GetComment() uint64 {
 func (x *PostNotice) GetWithdrawn() bool {
 	if x != nil {
 		return x.Withdrawn
+	}
+	return false
+}
+
+func (x *PostNotice) GetInChat() bool {
+	if x != nil {
+		return x.InChat
 	}
 	return false
 }
@@ -958,7 +968,7 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x0eCONTACT_JOINED\x10\x06\"Z\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12/\n" +
-	"\x06notice\x18\x02 \x01(\v2\x17.kith.api.v1.PostNoticeR\x06notice\"\xa5\x05\n" +
+	"\x06notice\x18\x02 \x01(\v2\x17.kith.api.v1.PostNoticeR\x06notice\"\xbe\x05\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -968,7 +978,8 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x06unread\x18\x05 \x01(\bR\x06unread\x12\x12\n" +
 	"\x04date\x18\x06 \x01(\rR\x04date\x12\x18\n" +
 	"\acomment\x18\a \x01(\x04R\acomment\x12\x1c\n" +
-	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x125\n" +
+	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x12\x17\n" +
+	"\ain_chat\x18\v \x01(\bR\x06inChat\x125\n" +
 	"\x06causes\x18\t \x03(\v2\x1d.kith.api.v1.PostNotice.CauseR\x06causes\x12\x19\n" +
 	"\balert_at\x18\n" +
 	" \x01(\x03R\aalertAt\x1at\n" +

@@ -549,6 +549,8 @@ type DialogInfo struct {
 	// The minimum rank for each action. Absent for a direct conversation, where both users have all of these
 	// permissions.
 	Permissions *Permissions `protobuf:"bytes,6,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	// Whether a channel's subscribers can comment on its posts.
+	Comments bool `protobuf:"varint,15,opt,name=comments,proto3" json:"comments,omitempty"`
 	// Whether a channel's posts show their authors.
 	Signatures bool `protobuf:"varint,7,opt,name=signatures,proto3" json:"signatures,omitempty"`
 	// Whether content protection prevents forwarding. Clients should also disable copying.
@@ -653,6 +655,13 @@ func (x *DialogInfo) GetPermissions() *Permissions {
 		return x.Permissions
 	}
 	return nil
+}
+
+func (x *DialogInfo) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
 }
 
 func (x *DialogInfo) GetSignatures() bool {
@@ -1067,7 +1076,7 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\x12SetSharingResponse\"\x10\n" +
 	"\x0eSharingRequest\"!\n" +
 	"\x0fSharingResponse\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on\"\xef\x04\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on\"\x8b\x05\n" +
 	"\n" +
 	"DialogInfo\x122\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1e.kith.api.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1076,7 +1085,8 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\amembers\x18\x03 \x01(\rR\amembers\x12\x14\n" +
 	"\x05large\x18\x04 \x01(\bR\x05large\x12%\n" +
 	"\x04role\x18\x05 \x01(\x0e2\x11.kith.api.v1.RoleR\x04role\x12:\n" +
-	"\vpermissions\x18\x06 \x01(\v2\x18.kith.api.v1.PermissionsR\vpermissions\x12\x1e\n" +
+	"\vpermissions\x18\x06 \x01(\v2\x18.kith.api.v1.PermissionsR\vpermissions\x12\x1a\n" +
+	"\bcomments\x18\x0f \x01(\bR\bcomments\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\a \x01(\bR\n" +
 	"signatures\x12\x1c\n" +

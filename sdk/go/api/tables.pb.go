@@ -793,6 +793,20 @@ var CommentsOpen = Method[OpenThreadRequest, OpenThreadResponse]{MethodInfo{Name
 // `post_not_found` if the caller cannot read the post.
 var CommentsList = Method[ListCommentsRequest, ListCommentsResponse]{MethodInfo{Name: "Comments.List", Query: true}}
 
+// ThreadsOpen returns a message's thread, and creates it if necessary. It is idempotent. It fails with
+// `thread_not_found` if the caller cannot read the message, or if the message cannot have a thread.
+var ThreadsOpen = Method[GetThreadRequest, GetThreadResponse]{MethodInfo{Name: "Threads.Open"}}
+
+// ThreadsList returns a page of a group's or channel's threads, newest root first. It omits threads that have never had
+// a reply.
+var ThreadsList = Method[ListThreadsRequest, ListThreadsResponse]{MethodInfo{Name: "Threads.List", Query: true}}
+
+// ThreadsSetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read.
+var ThreadsSetFollowing = Method[FollowThreadRequest, ThreadResponse]{MethodInfo{Name: "Threads.SetFollowing"}}
+
+// ThreadsMarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward.
+var ThreadsMarkRead = Method[MarkThreadReadRequest, ThreadResponse]{MethodInfo{Name: "Threads.MarkRead"}}
+
 // NoticesList returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`.
 var NoticesList = Method[ActivityRequest, ActivityResponse]{MethodInfo{Name: "Notices.List", Query: true}}
 
@@ -2631,6 +2645,10 @@ var methods = []*MethodInfo{
 	&StickersUpdatePack.MethodInfo,
 	&TermsAccept.MethodInfo,
 	&TermsGet.MethodInfo,
+	&ThreadsList.MethodInfo,
+	&ThreadsMarkRead.MethodInfo,
+	&ThreadsOpen.MethodInfo,
+	&ThreadsSetFollowing.MethodInfo,
 	&TimersAutoDelete.MethodInfo,
 	&TimersCancelScheduled.MethodInfo,
 	&TimersChangeScheduled.MethodInfo,
@@ -2862,6 +2880,8 @@ func NewEventBody(eventType uint32) proto.Message {
 		return new(Commented)
 	case 634:
 		return new(ActivityChanged)
+	case 635:
+		return new(ThreadChanged)
 	case 640:
 		return new(FavouritesChanged)
 	case 656:

@@ -21,6 +21,8 @@ import { memoryStorage, type Storage } from './storage.ts';
 import { httpMethods } from './tables.gen.ts';
 import { joinTabs } from './tabs.ts';
 import { withText } from './text.ts';
+import { followingValues, openThreadList, type Following, type ThreadList } from './thread-list.ts';
+import { createThreads, type Threads } from './threads.ts';
 import { createTimelines, type Timeline } from './timeline.ts';
 import { retryDelay, withTimeout, type Backoff } from './timers.ts';
 import { isSameSession, parseToken, type Auth } from './token.ts';
@@ -126,8 +128,10 @@ export class KithClient {
    * offline. AccessChanged replaces any others. `subscribe` returns a function that unsubscribes.
    */
   readonly events: { subscribe(listener: (event: SyncEvent) => void): () => void };
-  /** timeline opens a live view of a chat. Close it when it leaves the screen. */
+  /** timeline opens a live view of a chat, or of a thread from `openThread`. Close it when it leaves the screen. */
   readonly timeline: (chatId: number) => Timeline;
+  /** watchThreads opens a live view of a group's or channel's threads, with their reply and unread counts. */
+  readonly watchThreads: (chatId: number) => ThreadList;
   /** watchUser subscribes to a user's profile and presence. A shared chat may make more fields visible. */
   readonly watchUser: (userId: string, chatId?: number) => WatchedUser;
   /** The low-level API, for plugins. It can change between versions. */
@@ -136,6 +140,7 @@ export class KithClient {
   readonly #storage: UserStorage;
   readonly #cache: ReturnType<typeof createCache>;
   readonly #files: Files;
+  readonly #threads: Threads;
   readonly #push: ReturnType<typeof createPush>;
   readonly #lifecycle: ReturnType<typeof createLifecycle>;
   readonly #plugins: PluginHandle[] = [];
@@ -178,6 +183,7 @@ export class KithClient {
     const sent = trackSentMessages(core);
     guardEncryptedChats(core, (method, request) => this.callServer(method, request));
     const deliveries = createDeliveryReports(core);
+    this.#threads = createThreads(core);
     this.#lifecycle = createLifecycle(core, {
       stayConnected: options.stayConnected,
       saveCache: async () => this.#stopping ?? this.#cache.flush(),
@@ -186,6 +192,7 @@ export class KithClient {
         core.outbox.items.value.some((item) => !item.error) ||
         sent.acknowledged.value.length > 0 ||
         deliveries.pending.value.size > 0 ||
+        this.#threads.pendingReads.value.size > 0 ||
         [...core.store.dialogs.value.values()].some((d) => d.pendingRead),
     });
     const { flush } = this.#lifecycle;
@@ -202,7 +209,8 @@ export class KithClient {
     this.hasUnavailableChats = observable(() => core.sync.hasUnavailableChats.value, core.onError);
     this.outbox = createOutbox(core, stopped, Boolean(options.storage?.sharedName), flush, options.maxOutbox);
     this.events = { subscribe: core.sync.onEvent };
-    this.timeline = createTimelines(core, sent, { onOpenDirect: deliveries.add, onRead: flush });
+    this.timeline = createTimelines(core, sent, this.#threads, { onOpenDirect: deliveries.add, onRead: flush });
+    this.watchThreads = shared((chat: number) => openThreadList(core, this.#threads, chat));
     this.watchUser = shared((id: string, chat?: number) => watchUser(core, id, chat));
     const ended = new AbortController();
     this.#ended.subscribe((status) => status && ended.abort());
@@ -251,6 +259,21 @@ export class KithClient {
     const known = this.chats.peek().find((c) => c.peer === userId && !c.isRequest && !c.dialog.info?.encrypted);
     if (known && !this.core.connection.connected.peek()) return known.id;
     return (await this.call('Directs.Open', { user_id: userId })).conversation_id!;
+  }
+
+  /**
+   * openThread returns the ID of a message's thread, and creates the thread if necessary. Use the ID like a chat's, with
+   * `timeline`, `send`, `sendFile`, `edit`, `delete` and `react`. It needs a connection, and rejects with the reason
+   * `thread_not_found` if the message is deleted or hidden, or is not in an unencrypted group or a channel.
+   */
+  async openThread(chatId: number, seq: number): Promise<number> {
+    const { thread } = await this.#lifecycle.whileConnected(() => this.#threads.open(chatId, seq));
+    return thread!.thread_id!;
+  }
+
+  /** setThreadFollowing follows, mutes or unfollows the thread of a message. It needs a connection. */
+  setThreadFollowing(chatId: number, seq: number, following: Following): Promise<void> {
+    return this.#lifecycle.whileConnected(() => this.#threads.setFollowing(chatId, seq, followingValues[following]));
   }
 
   /**

@@ -22,6 +22,7 @@ export type { Person } from './people.ts';
 export { createReadMarkers } from './read-markers.ts';
 export type { DetachedLog, LocalDialog } from './store.ts';
 export { pageSize, type SyncEvent } from './sync.ts';
+export { createThreads, type SeqRange } from './threads.ts';
 export { trackTyping } from './typing.ts';
 
 export type Core = ReturnType<typeof createCore>;

@@ -14,6 +14,7 @@ export type { Person } from './people.ts';
 export type { WatchedUser } from './presence.ts';
 export type { Reaction } from './reactions.ts';
 export type { SyncEvent } from './sync.ts';
+export type { Following, Thread, ThreadList } from './thread-list.ts';
 export type { Timeline } from './timeline.ts';
 export type { Backoff } from './timers.ts';
 export { KithAuth, type AuthOptions, type SignInMethod } from './auth.ts';

@@ -167,7 +167,7 @@ export function trackSentMessages({ connection, outbox, reactions, store, sync }
     // If a later connection has synced without the message, the server was restored from a backup.
     const synced = connection.connected.value && !sync.catchingUp.value && !sync.hasUnavailableChats.value;
     const waiting = acknowledged.value.filter(
-      (sent) => sent.seq > sync.headOf(sent.chat) && !(synced && sent.connectionId < connectionId),
+      (sent) => sync.awaitsEvent(sent.chat, sent.seq) && !(synced && sent.connectionId < connectionId),
     );
     if (waiting.length < acknowledged.value.length) acknowledged.value = waiting;
   });

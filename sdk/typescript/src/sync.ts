@@ -15,6 +15,7 @@ import {
   find,
   fromPage,
   isMessage,
+  lastSeq,
   mergeLatest,
   without,
   type Log,
@@ -258,6 +259,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
 
   /** onChatEvent applies a live event, and notifies listeners. After a gap, the sync notifies them instead. */
   function onChatEvent(conversation: number, event: Event) {
+    if (threads.has(conversation)) return onThreadEvent(conversation, event);
     if (event.type === 'MessageSent' && event.body.content?.encrypted) encrypted.add(conversation);
     if (running) eventsDuringSync.push([conversation, event]);
     const isEarly = dialogs.value.has(conversation) && followsGap(event, positionOf(conversation));
@@ -335,6 +337,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     const conversation = event.channel ? Number(event.channel.slice(2)) : undefined;
     emit(event, conversation);
     if (event.type === 'OwnRightsChanged') scheduleSync();
+    if (event.type === 'AccessChanged' && threads.has(conversation ?? 0)) void reloadThread(conversation!);
     if (!conversation || (event.type !== 'ReadMoved' && event.type !== 'DeliveredMoved')) return;
     const { user_id, seq = 0 } = event.body;
     const read = event.type === 'ReadMoved';
@@ -612,6 +615,57 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     };
   }
 
+  /** The threads that have been tracked, with the number of their latest fetch. A sync does not cover threads. */
+  const threads = new Map<number, number>();
+
+  /** onThreadEvent applies a thread's event. The server sends these in order and without gaps. */
+  function onThreadEvent(thread: number, event: Event) {
+    if (!openChats.has(thread)) return;
+    changeLog(thread, (part) => applyInRange(part, event));
+    emit(event, thread);
+  }
+
+  /** reloadThread replaces an open thread's log with its latest replies. The log becomes empty if access is lost. */
+  async function reloadThread(thread: number) {
+    if (!openChats.has(thread)) return;
+    const turn = threads.get(thread)! + 1;
+    threads.set(thread, turn);
+    const isCurrent = () => threads.get(thread) === turn && openChats.has(thread);
+    const during: Event[] = [];
+    const stop = onEvent((event) => event.conversation === thread && during.push(event as Event));
+    try {
+      const page = await call('Messages.History', { conversation_id: thread, limit: pageSize });
+      if (isCurrent()) replaceLog(thread, during.reduce(applyInRange, fromPage(page)));
+    } catch (error) {
+      if (!(error as KithError).retryable) return replaceLog(thread, fromPage({}));
+      await timers.until(() => !connected.value, retryAfter);
+      await timers.until(() => connected.value || !isCurrent());
+      if (isCurrent()) void reloadThread(thread);
+    } finally {
+      stop();
+    }
+  }
+
+  /** trackThread is like trackConversation, for a thread of a group or channel. Its replies are not stored on the device. */
+  function trackThread(thread: number, old?: DetachedLog): () => void {
+    threads.set(thread, threads.get(thread) ?? 0);
+    openChats.set(thread, old);
+    void reloadThread(thread);
+    const stop = watch(thread, listener, () => void reloadThread(thread));
+    return () => {
+      stop();
+      if (openChats.get(thread) !== old) return;
+      openChats.delete(thread);
+      store.clearLog(thread);
+    };
+  }
+
+  /** awaitsEvent reports whether the event of an acknowledged message will still arrive. It is reactive. */
+  function awaitsEvent(conversation: number, seq: number): boolean {
+    if (!threads.has(conversation)) return seq > headOf(conversation);
+    return seq > (lastSeq(log(conversation).value) ?? 0) && openChats.has(conversation);
+  }
+
   /** invalidate makes the open views of a conversation refetch their data. */
   const invalidate = (conversation: number) => emit({ type: 'AccessChanged', body: {} } as Event, conversation);
 
@@ -632,6 +686,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     onEvent,
     scheduleSync,
     trackConversation,
+    trackThread,
+    awaitsEvent,
     watchConversation,
     invalidate,
     applyDecrypted,

@@ -8,10 +8,11 @@ import type { SentMessages } from './outbox.ts';
 import { createReadMarkers } from './read-markers.ts';
 import { shared } from './shared.ts';
 import { pageSize } from './sync.ts';
+import type { Threads } from './threads.ts';
 import { retryDelay } from './timers.ts';
 import { trackTyping } from './typing.ts';
 
-/** Timeline is a live view of a chat's latest messages. */
+/** Timeline is a live view of the latest messages of a chat or thread. */
 export interface Timeline {
   /** Sent messages in order and without gaps, followed by pending and failed ones. Deleted messages are omitted. */
   readonly messages: ReadonlySignal<readonly Message[]>;
@@ -38,6 +39,7 @@ interface TimelineListener {
 export function createTimelines(
   core: Core,
   sent: SentMessages,
+  threads: Threads,
   listener: TimelineListener,
 ): (chat: number) => Timeline {
   const { store, people, reactions } = core;
@@ -45,7 +47,8 @@ export function createTimelines(
   const markRead = createReadMarkers(core);
   return shared((chat: number): Timeline => {
     const log = store.log(chat);
-    const stop = keepLoaded(core, chat);
+    const isThread = Boolean(threads.rootOf(chat));
+    const stop = isThread ? core.sync.trackThread(chat) : keepLoaded(core, chat);
     const stopReactions = reactions.keepLoaded(chat, () => messagesOf(log.value).map((message) => message.seq));
     const state = computed(() => store.dialogs.value.get(chat)?.state);
     const peer = computed(() => store.dialogs.value.get(chat)?.peer);
@@ -65,7 +68,7 @@ export function createTimelines(
       loadOlder: () => (loading ??= untracked(loadOlder).finally(() => (loading = undefined))),
       markRead(seq) {
         const latest = Math.max(lastSeq(log.peek()) ?? 0, store.dialogs.peek().get(chat)?.state?.last?.seq ?? 0);
-        const advanced = untracked(() => markRead(chat, seq ?? latest));
+        const advanced = untracked(() => (isThread ? threads.markRead : markRead)(chat, seq ?? latest));
         if (advanced) listener.onRead();
       },
       close() {

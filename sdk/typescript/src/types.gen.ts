@@ -814,6 +814,20 @@ export interface Methods {
    * `post_not_found` if the caller cannot read the post.
    */
   'Comments.List': [ListCommentsRequest, ListCommentsResponse];
+  /**
+   * Open returns a message's thread, and creates it if necessary. It is idempotent. It fails with
+   * `thread_not_found` if the caller cannot read the message, or if the message cannot have a thread.
+   */
+  'Threads.Open': [GetThreadRequest, GetThreadResponse];
+  /**
+   * List returns a page of a group's or channel's threads, newest root first. It omits threads that have never had
+   * a reply.
+   */
+  'Threads.List': [ListThreadsRequest, ListThreadsResponse];
+  /** SetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read. */
+  'Threads.SetFollowing': [FollowThreadRequest, ThreadResponse];
+  /** MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. */
+  'Threads.MarkRead': [MarkThreadReadRequest, ThreadResponse];
   /** List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
   'Notices.List': [ActivityRequest, ActivityResponse];
   /** MarkSeen marks the caller's notices as read. */
@@ -2287,6 +2301,7 @@ export type Query =
   | 'Favourites.List'
   | 'Browsing.List'
   | 'Comments.List'
+  | 'Threads.List'
   | 'Notices.List'
   | 'Notices.ListPeople'
   | 'Meetups.Get'
@@ -2474,6 +2489,7 @@ export interface Events {
   FavouritesChanged: FavouritesChanged;
   ThreadOpened: ThreadOpened;
   Commented: Commented;
+  ThreadChanged: ThreadChanged;
   PersonNoticesChanged: PersonNoticesChanged;
   ActivityChanged: ActivityChanged;
   MeetupChanged: MeetupChanged;
@@ -2590,6 +2606,7 @@ export type Signal =
   | 'RoomAttributeSet'
   | 'RoomStatusChanged'
   | 'Commented'
+  | 'ThreadChanged'
   | 'AttendanceChanged'
   | 'TribeGroupsChanged'
   | 'RosterChanged'
@@ -2808,7 +2825,7 @@ export type ConversationType =
   | 'PAGE'
   /** A community whose messages are posts. */
   | 'TRIBE'
-  /** The comments on a post. */
+  /** The comments on a post, or the replies to a message in a group or channel. */
   | 'THREAD'
   /** A live chat whose messages are not stored. */
   | 'ROOM'
@@ -4993,6 +5010,8 @@ export interface CreateChannelRequest {
   public?: boolean;
   /** Shows the author on each post. */
   signatures?: boolean;
+  /** Lets subscribers comment on posts. See Threads. */
+  comments?: boolean;
 }
 
 export interface CreateChannelResponse {
@@ -5004,6 +5023,8 @@ export interface ChangeChannelRequest {
   conversation_id: number;
   request_id?: string;
   signatures?: boolean;
+  /** After comments are turned off, existing ones stay readable. */
+  comments?: boolean;
 }
 
 export type ChangeChannelResponse = Record<string, never>;
@@ -5056,6 +5077,9 @@ export type AdminsChanged = Record<string, never>;
  */
 export interface ChannelChanged {
   signatures?: boolean;
+  comments?: boolean;
+  /** Whether `comments` is the setting that has changed. Otherwise it is `signatures`. */
+  comments_changed?: boolean;
 }
 
 export type Mark =
@@ -5402,6 +5426,8 @@ export interface DialogInfo {
    * permissions.
    */
   permissions?: Permissions;
+  /** Whether a channel's subscribers can comment on its posts. */
+  comments?: boolean;
   /** Whether a channel's posts show their authors. */
   signatures?: boolean;
   /** Whether content protection prevents forwarding. Clients should also disable copying. */
@@ -6348,6 +6374,8 @@ export interface GetGroupResponse {
   type?: ConversationType;
   /** Channels only: whether posts show their author. */
   signatures?: boolean;
+  /** Channels only: whether subscribers can comment on posts. */
+  comments?: boolean;
   /**
    * Whether the conversation is large. A large conversation sends events only to subscribed clients, so
    * subscribe to it while it is on screen.
@@ -7449,8 +7477,8 @@ export interface ListCommentsRequest {
 export type ThreadOpened = Record<string, never>;
 
 /**
- * Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
- * second.
+ * Commented is sent to a thread's subscribers when comments are added, edited or deleted. It is sent at most once per
+ * second, or four times per second in a group or channel.
  */
 export interface Commented {
   /** The number of comments in the thread, including replies. */
@@ -7460,6 +7488,103 @@ export interface Commented {
    * the number of new comments and load them only when the user asks.
    */
   busy?: boolean;
+  /** In a thread of a group or channel, the seq of its last event. The server then sends the events up to it. */
+  head?: number;
+}
+
+/** Following is the caller's interest in a thread. Mentions notify the caller in every state. */
+export type ThreadItemFollowing =
+  /** The caller does not follow the thread. */
+  | 'FOLLOWING_UNSPECIFIED'
+  /** New replies count as unread, and notify the caller. */
+  | 'FOLLOWED'
+  /** New replies count as unread, but do not notify the caller. Replying does not unmute the thread. */
+  | 'MUTED';
+
+/** A ThreadItem is a thread as the caller sees it. */
+export interface ThreadItem {
+  /** The thread's conversation ID. */
+  thread_id?: number;
+  /** The root's seq in its chat. */
+  seq?: number;
+  /** The number of replies, except deleted ones. */
+  replies?: number;
+  /** Unix milliseconds. Zero if there has been no reply. */
+  last_reply_at?: number;
+  following?: ThreadItemFollowing;
+  /** The number of unread replies. Zero unless the caller follows the thread. */
+  unread?: number;
+  /** The seq in the thread of the last reply that the caller has read. */
+  read?: number;
+  /** An excerpt of the root. Only List sets it. */
+  root?: Quote;
+}
+
+export interface GetThreadRequest {
+  /** The ID of the group or channel. */
+  conversation_id: number;
+  /** The root's seq. */
+  seq?: number;
+}
+
+export interface GetThreadResponse {
+  thread?: ThreadItem;
+  /** The caller's rights in the thread. */
+  rights?: RightKind[];
+  /** Why the caller cannot reply. Absent if replying is allowed. */
+  send_error?: ErrorInfo;
+}
+
+export interface ListThreadsRequest {
+  conversation_id: number;
+  /** Return only threads whose root is before this seq. Zero starts at the latest. */
+  before?: number;
+  /** Return only threads whose root is after this seq. */
+  after?: number;
+  /** The page size, up to and by default 50. */
+  limit?: number;
+}
+
+export interface ListThreadsResponse {
+  threads?: ThreadItem[];
+  /** Pass this to get the next page, even if this page is empty. Zero on the last page. */
+  before?: number;
+}
+
+export interface FollowThreadRequest {
+  /** The ID of the group or channel. */
+  conversation_id: number;
+  request_id?: string;
+  /** The root's seq. */
+  seq?: number;
+  following?: ThreadItemFollowing;
+}
+
+export interface MarkThreadReadRequest {
+  /** The ID of the group or channel. */
+  conversation_id: number;
+  request_id?: string;
+  /** The root's seq. */
+  seq?: number;
+  /** The seq in the thread of the last reply to mark. */
+  through?: number;
+}
+
+export interface ThreadResponse {
+  thread?: ThreadItem;
+}
+
+/**
+ * ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
+ * changed, at most four times per second. It has no fields if some members cannot read the root. Refetch the
+ * visible threads then, and after a reconnect.
+ */
+export interface ThreadChanged {
+  /** The root's seq. */
+  seq?: number;
+  replies?: number;
+  /** Unix milliseconds. */
+  last_reply_at?: number;
 }
 
 export type ActivityRequest = Record<string, never>;
@@ -7541,7 +7666,7 @@ export interface PersonNotice {
  * notices are marked as read.
  */
 export interface ActivityChanged {
-  /** Number of unread notices. */
+  /** Number of unread notices, except those with `in_chat`. */
   unread?: number;
   /** The changed notice. Unset if notices were marked as read. */
   notice?: PostNotice;
@@ -7606,6 +7731,11 @@ export interface PostNotice {
   comment?: number;
   /** Whether the notice no longer applies. List omits withdrawn notices. */
   withdrawn?: boolean;
+  /**
+   * Whether the notice is about a thread of a group or channel. `conversation_id` is then that chat, `seq` is the
+   * thread's root, and COMMENTED means that a thread that the user follows has unread replies.
+   */
+  in_chat?: boolean;
   /** `causes` and `alert_at` are internal, and are never sent to clients. */
   causes?: PostNoticeCause[];
   /** The time of the latest or next scheduled alert, in Unix milliseconds. */

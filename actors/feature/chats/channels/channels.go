@@ -31,7 +31,7 @@ func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelRespo
 	}
 	info := &pb.Conversation{
 		Type: pb.Conversation_CHANNEL, CreatedAt: tx.Now().UnixMilli(),
-		Name: req.Name, Announcement: req.Description, Signatures: req.Signatures,
+		Name: req.Name, Announcement: req.Description, Signatures: req.Signatures, Comments: req.Comments,
 		Permissions: &pb.Permissions{Send: pb.Role_ADMIN, Invite: pb.Role_ADMIN, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
 		JoinRule:    pb.JoinRule_INVITED,
 	}
@@ -59,12 +59,17 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 		return nil, err
 	}
-	info := conversation.Info.Edit(tx)
-	if req.Signatures == nil || *req.Signatures == info.Signatures {
-		return &pb.ChangeChannelResponse{}, nil
+	if req.Signatures != nil && *req.Signatures != conversation.Of(tx).Signatures {
+		info := conversation.Info.Edit(tx)
+		info.Signatures = *req.Signatures
+		conversation.Info.Put(tx, info)
+		tx.Emit(&pb.ChannelChanged{Signatures: info.Signatures, Comments: info.Comments})
 	}
-	info.Signatures = *req.Signatures
-	conversation.Info.Put(tx, info)
-	tx.Emit(&pb.ChannelChanged{Signatures: info.Signatures})
+	if req.Comments != nil && *req.Comments != conversation.Of(tx).Comments {
+		info := conversation.Info.Edit(tx)
+		info.Comments = *req.Comments
+		conversation.Info.Put(tx, info)
+		tx.Emit(&pb.ChannelChanged{Signatures: info.Signatures, Comments: info.Comments, CommentsChanged: true})
+	}
 	return &pb.ChangeChannelResponse{}, nil
 }

@@ -47,6 +47,10 @@ func audited[E entity.Message](tx *entity.Tx, event E) error {
 	case *pb.ChannelChanged:
 		act.Name = "signatures"
 		act.To = strconv.FormatBool(e.Signatures)
+		if e.CommentsChanged {
+			act.Name = "comments"
+			act.To = strconv.FormatBool(e.Comments)
+		}
 	case *pb.AutoDeleteChanged:
 		act.Name = "auto_delete_seconds"
 		act.To = strconv.FormatUint(uint64(e.Seconds), 10)

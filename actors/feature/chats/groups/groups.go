@@ -195,7 +195,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		ConversationId: req.ConversationId, Name: info.Name, Photo: info.Photo, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
-		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.ParentId, Encrypted: info.Encrypted,
+		Type: info.Type, Signatures: info.Signatures, Comments: info.Comments, Large: info.Large, TribeId: info.ParentId, Encrypted: info.Encrypted,
 		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsRetention(v).Milliseconds(),
 		Details: conversation.Details(v), MaxMembers: info.MaxMembers,
 	}

@@ -1,9 +1,10 @@
-// Package comments implements comments on posts. The comments on one post form a separate
-// conversation, its thread. The messages and reactions features write to it, and
+// Package comments implements threads: the comments on a post, and the replies to a message in a group or channel.
+// A thread is a separate conversation. The messages and reactions features write to it, and
 // conversation/threads.go controls access.
 //
 // comments.go opens and closes threads, lists.go maintains the two-level sorted lists, signals.go
-// sends live updates, and notices.go notifies authors and mentioned users.
+// sends live updates, and notices.go notifies authors and mentioned users. threads.go and followers.go
+// implement the Threads service, for groups and channels.
 package comments
 
 import (
@@ -43,6 +44,14 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 
 	entity.Command(retractNotices),
 	entity.Command(retractNoticesPage),
+
+	entity.Command(openThread),
+	entity.Query(listThreads),
+	entity.Query(threadState),
+	entity.Command(announceThread),
+	entity.Command(setFollowing),
+	entity.Command(markRead),
+	entity.Command(notifyPage),
 }}
 
 var maxCommentUTF16 = policy.NewInt("max_comment_utf16", 1000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
@@ -71,21 +80,27 @@ func requireReader(v entity.Viewer, above, post uint64) (*pb.PostAccessResponse,
 }
 
 func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, error) {
-	if _, err := requireReader(tx, req.ConversationId, req.Seq); err != nil {
+	access, err := requireReader(tx, req.ConversationId, req.Seq)
+	if err != nil {
 		return nil, err
 	}
-	switch info := conversation.Of(tx); {
-	case info == nil:
-		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, ParentId: req.ConversationId, Post: req.Seq})
-		tx.EmitAnonymous(&pb.ThreadOpened{})
-		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ThreadStartedRequest{Seq: req.Seq})
-	case info.ParentId != req.ConversationId || info.Post != req.Seq: // ID collision, with a probability of 1 in 2^52.
-		return nil, errThreadIDCollision
-	}
-	return &pb.OpenThreadResponse{ConversationId: tx.Self().ID}, nil
+	return &pb.OpenThreadResponse{ConversationId: tx.Self().ID}, create(tx, req.ConversationId, req.Seq, access)
 }
 
-// threadStarted records a post's thread on the tribe or page. If the post was deleted in the meantime, it
+// create creates the thread, unless it exists.
+func create(tx *entity.Tx, parent, root uint64, access *pb.PostAccessResponse) error {
+	switch info := conversation.Of(tx); {
+	case info == nil:
+		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, ParentId: parent, Post: root, ParentType: access.ChatType})
+		tx.EmitAnonymous(&pb.ThreadOpened{})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, parent), &pb.ThreadStartedRequest{Seq: root})
+	case info.ParentId != parent || info.Post != root: // ID collision, with a probability of 1 in 2^52.
+		return errThreadIDCollision
+	}
+	return nil
+}
+
+// threadStarted records a thread on its parent. If the root was deleted in the meantime, it
 // deletes the thread and its comments instead.
 func threadStarted(tx *entity.Tx, req *pb.ThreadStartedRequest) (*pb.ThreadStartedResponse, error) {
 	switch {
@@ -95,6 +110,11 @@ func threadStarted(tx *entity.Tx, req *pb.ThreadStartedRequest) (*pb.ThreadStart
 		conversation.Commented.Put(tx, pb.CommentedPostKey{Seq: req.Seq}, &pb.CommentedPost{})
 	default:
 		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
+		if conversation.SupportsChatThreads(tx) && !conversation.Of(tx).HasThreads {
+			info := conversation.Info.Edit(tx)
+			info.HasThreads = true
+			conversation.Info.Put(tx, info)
+		}
 	}
 	return &pb.ThreadStartedResponse{}, nil
 }
@@ -153,7 +173,7 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 // beforeRemove schedules the deletion of a user's comments when a ban deletes their posts. If the ban
 // fails, this is rolled back with it.
 func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
-	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.HasPosts(tx) {
+	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.MayHaveThreads(tx) {
 		clearBefore(tx, tx.Person(req.UserId).Number, tx.Head().Seq+1)
 	}
 	return nil
@@ -168,7 +188,7 @@ func clearBefore(tx *entity.Tx, user, post uint64) {
 // beforeForgetPerson cancels the pending deletion of an erased user's comments, because their user ID can
 // be reused.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
-	if conversation.HasPosts(tx) {
+	if conversation.MayHaveThreads(tx) {
 		tx.CancelTimer(pb.MemberKey{User: req.User}.AppendTo(nil), &pb.ClearThreadsRequest{})
 	}
 	return nil
@@ -192,6 +212,9 @@ func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResp
 // clearComments deletes a user's messages in a thread or a tribe group.
 func clearComments(tx *entity.Tx, req *pb.ClearCommentsRequest) (*pb.ClearCommentsResponse, error) {
 	conversation.ClearMessages(tx, req.User)
+	if conversation.Of(tx).GetHasThreads() {
+		clearBefore(tx, req.User, tx.Head().Seq+1)
+	}
 	return &pb.ClearCommentsResponse{}, nil
 }
 
@@ -208,6 +231,7 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	conversation.RecordComment(tx)
 	thread := threads.Edit(tx)
 	thread.Total++
+	thread.LastReplyAt = tx.Now().UnixMilli()
 	if thread.Total == 1 {
 		info := conversation.Of(tx)
 		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.ThreadStartedRequest{Seq: info.Post, Commented: true})
@@ -217,7 +241,11 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 		above := conversation.ParentPostAccess(tx, tx.Caller().User)
 		thread.Members = above.GetMembers()
 		widened = above.GetWidened()
-		notifyConcerned(tx, thread, sent, above)
+		if conversation.IsChatThread(tx) {
+			notifyOfReply(tx, thread, sent, above)
+		} else {
+			notifyConcerned(tx, thread, sent, above)
+		}
 	}
 	indexComment(tx, tx.Head().Message, sent.ReplyTo, widened)
 	changed(tx, thread)
@@ -226,6 +254,7 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 
 func validate(tx *entity.Tx, c *pb.Content) error {
 	switch most := maxCommentUTF16.Of(tx); {
+	case conversation.IsChatThread(tx): // Replies have the limits of ordinary messages.
 	case c.GetText() == nil && c.GetImage() == nil && c.GetSticker() == nil && c.GetSharedPost() == nil, !conversation.Sendable(tx, c):
 		return errInvalidCommentType
 	case conversation.UTF16Units(conversation.PlainText(c)) > most:
@@ -249,11 +278,14 @@ func onReacted(tx *entity.Tx, change *pb.Reacted) error {
 		likes, _ := conversation.Likes(tx, change.Seq, nil)
 		updateComment(tx, change.Seq, func(c *pb.Comment) { c.Likes = likes })
 	}
+	if conversation.IsChatThread(tx) {
+		changed(tx, threads.Edit(tx))
+	}
 	return nil
 }
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if conversation.HasPosts(tx) {
+	if conversation.MayHaveThreads(tx) {
 		endThread(tx, gone.Seq)
 		withdraw(tx, gone.Seq)
 	} else if conversation.IsThread(tx) {
@@ -276,7 +308,7 @@ func deleted(tx *entity.Tx, req *pb.CommentDeletedRequest) (*pb.CommentDeletedRe
 }
 
 func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	if conversation.HasPosts(tx) {
+	if conversation.MayHaveThreads(tx) {
 		tx.Continue(&pb.EndThreadsRequest{From: gone.From, Through: gone.Through})
 	} else if conversation.IsThread(tx) {
 		tx.Continue(&pb.UnlistCommentsRequest{From: gone.From, Through: gone.Through})

@@ -52,48 +52,75 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 }
 
 // notifyConcerned sends notices about a new comment to the mentioned users, the user being replied to and
-// the post's author. It skips non-members and users who cannot read the comment. It runs on the thread.
+// the post's author. It runs on the thread.
 func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, access *pb.PostAccessResponse) {
-	info := conversation.Of(tx)
-	me := tx.Caller().User
+	notices := directNotices(tx, sent)
 	author := access.GetAuthor()
-	var all []*pb.NotifyOfPostRequest
-	add := func(id string, why pb.PostNotice_Why) {
-		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
-			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.ParentId, Seq: info.Post, Why: why, Comment: tx.Head().Message})
-		}
+	if since := tx.Now().Sub(time.UnixMilli(thread.NotifiedAt)); tx.Caller().User != author && (since < 0 || since >= authorNoticeInterval) {
+		thread.NotifiedAt = tx.Now().UnixMilli()
+		notices = addNotice(tx, notices, author, pb.PostNotice_COMMENTED)
 	}
+	sendNotices(tx, notices, access)
+}
+
+// directNotices returns the notices for the users that a new comment mentions or replies to.
+func directNotices(tx *entity.Tx, sent *pb.MessageSent) (notices []*pb.NotifyOfPostRequest) {
 	for _, id := range mentionedIn(tx, sent) {
-		add(id, pb.PostNotice_MENTIONED)
+		notices = addNotice(tx, notices, id, pb.PostNotice_MENTIONED)
 	}
 	if sent.ReplyTo != 0 {
-		add(tx.Event(sent.ReplyTo).By, pb.PostNotice_REPLIED)
+		notices = addNotice(tx, notices, tx.Event(sent.ReplyTo).By, pb.PostNotice_REPLIED)
 	}
-	if since := tx.Now().Sub(time.UnixMilli(thread.NotifiedAt)); me != author && (since < 0 || since >= authorNoticeInterval) {
-		thread.NotifiedAt = tx.Now().UnixMilli()
-		add(author, pb.PostNotice_COMMENTED)
+	return notices
+}
+
+// addNotice appends a notice of the new comment, unless the user wrote it or already has one.
+func addNotice(tx *entity.Tx, notices []*pb.NotifyOfPostRequest, userID string, why pb.PostNotice_Why) []*pb.NotifyOfPostRequest {
+	if userID == "" || userID == tx.Caller().User || slices.ContainsFunc(notices, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == userID }) {
+		return notices
 	}
-	recipients := entity.Each(tx, all, func(notice *pb.NotifyOfPostRequest) (theirs *pb.PostAccessResponse) {
-		reads := false
-		entity.Together(tx,
-			func() { theirs = conversation.ParentPostAccess(tx, notice.UserId) },
-			func() {
-				reads = conversation.AskAuthor(tx, me, notice.UserId, conversation.CommentReaders(access)).GetYes()
-			},
-		)
-		if !reads {
-			return nil
-		}
-		return theirs
+	return append(notices, newNotice(tx, userID, why, tx.Head().Message))
+}
+
+func newNotice(tx *entity.Tx, userID string, why pb.PostNotice_Why, comment uint64) *pb.NotifyOfPostRequest {
+	info := conversation.Of(tx)
+	return &pb.NotifyOfPostRequest{
+		UserId: userID, ConversationId: info.ParentId, Seq: info.Post, Why: why, Comment: comment, InChat: conversation.IsChatThread(tx),
+	}
+}
+
+// sendNotices sends the notices of a new comment, and returns those that it has sent. It skips non-members and
+// users who cannot read the comment.
+func sendNotices(tx *entity.Tx, notices []*pb.NotifyOfPostRequest, access *pb.PostAccessResponse) (sent []*pb.NotifyOfPostRequest) {
+	recipients := entity.Each(tx, notices, func(notice *pb.NotifyOfPostRequest) recipient {
+		return checkRecipient(tx, tx.Caller().User, notice.UserId, access)
 	})
 	row := &pb.NoticeRecipients{}
-	for i, recipient := range recipients {
-		if recipient.GetMember() {
-			conversation.Notify(tx, all[i])
-			row.Members = append(row.Members, recipient.Number)
+	for i, r := range recipients {
+		if r.seesAuthor && r.access.GetMember() {
+			conversation.Notify(tx, notices[i])
+			row.Members = append(row.Members, r.access.Number)
+			sent = append(sent, notices[i])
 		}
 	}
 	recordNotice(tx, row)
+	return sent
+}
+
+// recipient holds the facts that decide whether a user is notified of a comment.
+type recipient struct {
+	access     *pb.PostAccessResponse
+	seesAuthor bool
+}
+
+func checkRecipient(tx *entity.Tx, author, userID string, authorAccess *pb.PostAccessResponse) (r recipient) {
+	entity.Together(tx,
+		func() { r.access = conversation.ParentPostAccess(tx, userID) },
+		func() {
+			r.seesAuthor = conversation.AskAuthor(tx, author, userID, conversation.CommentReaders(authorAccess)).GetYes()
+		},
+	)
+	return r
 }
 
 func recordNotice(tx *entity.Tx, row *pb.NoticeRecipients) {

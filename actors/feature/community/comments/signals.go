@@ -10,11 +10,14 @@ import (
 
 // Comments are not pushed to readers. Fanning out 1,000 comments per minute to 20,000 users would take
 // about 340,000 frames per second, and a shared frame cannot be filtered by each reader's blocks. Instead,
-// readers receive a signal and refetch.
+// readers receive a signal and refetch. In a group or channel, the reader's session does that, and sends the
+// events that the reader may see.
 
 const (
 	// signalInterval is the minimum time between a thread's signals.
 	signalInterval = time.Second
+	// chatSignalInterval replaces it in a group or channel, unless the thread is busy. It is the longest delay of a reply.
+	chatSignalInterval = 250 * time.Millisecond
 	// A thread is busy if it has more than maxChanges changes per minute (too fast to read), or if all
 	// members refetching after each change would exceed maxAsked requests per minute.
 	maxChanges = 300
@@ -39,18 +42,29 @@ func changed(tx *entity.Tx, thread *pb.Thread) {
 }
 
 func signal(tx *entity.Tx, thread *pb.Thread) {
+	changes := uint64(max(thread.Changes, thread.ChangesBefore))
+	busy := changes > maxChanges || changes*uint64(thread.Members) > maxAsked
+	interval := signalInterval
+	if conversation.IsChatThread(tx) && !busy {
+		interval = chatSignalInterval
+	}
 	last := time.UnixMilli(thread.AnnouncedAt)
-	if !last.After(tx.Now()) && tx.Now().Sub(last) < signalInterval { // Ignore a future time left by a wrong clock.
+	if !last.After(tx.Now()) && tx.Now().Sub(last) < interval { // Ignore a future time left by a wrong clock.
 		if !thread.Due {
 			thread.Due = true
-			tx.TellAtAnonymous(nil, last.Add(signalInterval), &pb.AnnounceCommentsRequest{})
+			tx.TellAtAnonymous(nil, last.Add(interval), &pb.AnnounceCommentsRequest{})
 		}
 		return
 	}
-	changes := uint64(max(thread.Changes, thread.ChangesBefore))
 	thread.AnnouncedAt = tx.Now().UnixMilli()
 	thread.Due = false
-	tx.SignalSubscribers(&pb.Commented{Total: thread.Total, Busy: changes > maxChanges || changes*uint64(thread.Members) > maxAsked})
+	commented := &pb.Commented{Total: thread.Total, Busy: busy}
+	if info := conversation.Of(tx); conversation.IsChatThread(tx) {
+		commented.Head = tx.Head().Seq
+		change := &pb.ThreadChanged{Seq: info.Post, Replies: thread.Total, LastReplyAt: thread.LastReplyAt}
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.AnnounceThreadRequest{Change: change})
+	}
+	tx.SignalSubscribers(commented)
 }
 
 func announce(tx *entity.Tx, _ *pb.AnnounceCommentsRequest) (*pb.AnnounceCommentsResponse, error) {

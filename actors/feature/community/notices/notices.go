@@ -38,7 +38,7 @@ const (
 )
 
 func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
-	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why}
+	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why, InChat: req.InChat}
 	key := user.NoticeKey(row)
 	old, _ := user.PostNotices.Get(tx, key)
 	by := cmp.Or(req.By, tx.Caller().User)
@@ -106,7 +106,7 @@ func evictOldest(tx *entity.Tx, place uint64) {
 func emit(tx *entity.Tx, changed *pb.PostNotice) {
 	event := &pb.ActivityChanged{Notice: changed}
 	for _, row := range user.PostNotices.Scan(tx, nil) {
-		if row.Unread {
+		if row.Unread && !row.InChat {
 			event.Unread++
 		}
 	}

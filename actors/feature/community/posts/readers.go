@@ -173,8 +173,11 @@ func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostRespons
 	return &pb.MayReadPostResponse{Yes: true, Since: since, AdultsOnly: unmoderated && !user.IsFriend(v, v.Person(req.Reader))}, nil
 }
 
-// access returns a user's permissions in a post's thread. It runs on the tribe or page.
+// access returns a user's permissions in a post's thread. It runs on the thread's parent.
 func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, error) {
+	if conversation.SupportsChatThreads(v) {
+		return conversation.ChatThreadAccess(v, req.UserId, req.Seq), nil
+	}
 	reader := conversation.NewReader(v, v.Person(req.UserId))
 	post := v.Event(req.Seq)
 	me := reader.Member()

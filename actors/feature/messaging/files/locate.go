@@ -81,7 +81,7 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 			return nil, err
 		}
 	}
-	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v) ||
+	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v) && !conversation.IsGroupThread(v) ||
 		conversation.Of(v).Username != "" && req.Seq >= conversation.Of(v).PublicFrom
 	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: published}, nil
 }

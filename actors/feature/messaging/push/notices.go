@@ -76,6 +76,9 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice, since int64) string {
 	if !row.GetUnread() || !mentions || !others && why < pb.PostNotice_MENTIONED {
 		return ""
 	}
+	if row.InChat && (why == pb.PostNotice_COMMENTED || why == pb.PostNotice_REPLIED) {
+		return "New reply in a thread"
+	}
 	return map[pb.PostNotice_Why]string{
 		pb.PostNotice_COMMENTED:            "New comment on your post",
 		pb.PostNotice_REPLIED:              "New reply to your comment",

@@ -68,7 +68,8 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	if err := validate(tx.Policy(), emoji); err != nil {
 		return nil, err
 	}
-	if conversation.HasPerReaderVisibility(tx) && slices.ContainsFunc(emoji, func(e string) bool { return e != conversation.Like }) {
+	onlyLikes := conversation.HasPerReaderVisibility(tx) && !conversation.IsChatThread(tx)
+	if onlyLikes && slices.ContainsFunc(emoji, func(e string) bool { return e != conversation.Like }) {
 		return nil, errOnlyLikesAllowed.With(conversation.Like)
 	}
 	key := pb.ReactionKey{Seq: req.Seq, Member: me.Number}
@@ -90,7 +91,10 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	} else {
 		conversation.Reactions.Put(tx, key, &pb.Reaction{Emoji: emoji, At: tx.Now().UnixMilli(), Seq: changed})
 	}
-	if !quiet {
+	switch {
+	case conversation.Of(tx).ParentType == pb.Conversation_CHANNEL: // Reacting must not reveal a subscriber.
+		tx.EmitAnonymous(&pb.Reacted{Seq: req.Seq})
+	case !quiet:
 		tx.Emit(&pb.Reacted{Seq: req.Seq})
 	}
 	if conversation.AllMayRead(tx, req.Seq) {
@@ -236,7 +240,8 @@ func add(all *pb.ReactionCounts, member uint32, emoji string) {
 // show converts counts to their API form. Where members are hidden from each other, it includes user IDs
 // only if seesAll is set. Visitors never see them.
 func show(v entity.Viewer, all *pb.ReactionCounts, seesAll bool) []*pb.ReactionCount {
-	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.HasPerReaderVisibility(v) && !conversation.IsVisitor(v)
+	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.HasPerReaderVisibility(v) && !conversation.IsVisitor(v) ||
+		conversation.IsGroupThread(v)
 	var shown []*pb.ReactionCount
 	for _, r := range all.GetEmoji() {
 		c := &pb.ReactionCount{Emoji: r.Emoji, Count: r.Count}
@@ -312,6 +317,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 		return nil, err
 	}
 	switch {
+	case conversation.IsGroupThread(v):
 	case conversation.IsThread(v): // On a page, the list would reveal followers.
 		return nil, errCommentReactorsHidden
 	case conversation.HasPerReaderVisibility(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED):

@@ -134,7 +134,8 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 	is := conversation.Of(v)
 	info := &pb.DialogInfo{
 		Type: is.Type, Name: is.Name, Photo: is.Photo, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
-		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures, Username: is.Username, Encrypted: is.Encrypted,
+		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures, Comments: is.Comments,
+		Username: is.Username, Encrypted: is.Encrypted,
 		Protected:     conversation.ProtectionApplies(v, m, v.Head().Seq+1),
 		ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
 		Discreet:      conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),

@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-// Each thread is a conversation with its own log and index, so a tribe or page searches its threads one at
+// Each thread is a conversation with its own log and index, so a tribe, page, group or channel searches its threads one at
 // a time. As in scanner, the stopping point must not depend on the text of hidden messages.
 
 const (
@@ -27,8 +27,7 @@ const (
 	sharedThreads = 600
 )
 
-// threadBudget divides the threads that a search of all dialogs may read among its tribes and
-// pages.
+// threadBudget divides the threads that a search of all dialogs may read among its conversations.
 type threadBudget struct {
 	threads   map[uint64]uint32 // thread count per conversation, capped at latestThreads
 	discussed int               // number of conversations with threads
@@ -40,20 +39,16 @@ type threadBudget struct {
 func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 	f := threadBudget{threads: map[uint64]uint32{}, share: latestThreads}
 	var reqs []*pb.SearchThreadsRequest
-	count := func(id uint64) {
-		if slices.Contains(ids, id) {
-			reqs = append(reqs, &pb.SearchThreadsRequest{ConversationId: id})
-		}
-	}
 	v.Unlimited(func() {
-		for key := range user.Tribes.Scan(v, nil) {
-			count(key.Conversation)
-		}
-		for key := range user.Followed.Scan(v, nil) {
-			count(key.Conversation)
+		for _, id := range ids {
+			if dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id}); dialog.GetPeer() == "" { // Direct chats have no threads.
+				reqs = append(reqs, &pb.SearchThreadsRequest{ConversationId: id})
+			}
 		}
 		for i, answer := range entity.AskAll[*pb.SearchThreadsResponse](v, reqs) {
-			f.threads[reqs[i].ConversationId] = answer.Reply.GetThreads() // The Part query handles any error.
+			if answer.Reply.GetMayHaveThreads() { // The Part query handles any error.
+				f.threads[reqs[i].ConversationId] = answer.Reply.Threads
+			}
 		}
 	})
 	counts := slices.DeleteFunc(slices.Sorted(maps.Values(f.threads)), func(n uint32) bool { return n == 0 })
@@ -81,7 +76,10 @@ func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsRespo
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	resp := &pb.SearchThreadsResponse{}
+	resp := &pb.SearchThreadsResponse{MayHaveThreads: conversation.MayHaveThreads(v)}
+	if !resp.MayHaveThreads {
+		return resp, nil
+	}
 	for range conversation.Commented.Scan(v, nil) {
 		resp.Threads++
 		if resp.Threads == latestThreads {

@@ -80,7 +80,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		}
 		return len(resp.Found) < int(req.Limit)
 	}
-	comments := !req.FromAbove && conversation.HasPosts(v) && !sought.WithoutComments && v.Head().At >= req.Since
+	comments := !req.FromAbove && conversation.MayHaveThreads(v) && !sought.WithoutComments && v.Head().At >= req.Since
 	if w.filtered {
 		w.prefetch(r, req, comments)
 	}

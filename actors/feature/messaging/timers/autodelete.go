@@ -45,6 +45,15 @@ type section struct {
 
 func (s section) key() pb.RetentionPeriodKey { return pb.RetentionPeriodKey{Seq: s.from} }
 
+// next returns the first seq that has not been checked for expiry. A section begins with the event that set its timer,
+// except in a thread, where it begins with a message.
+func (s section) next(v entity.Viewer) uint64 {
+	if conversation.IsChatThread(v) {
+		return max(s.from, s.Expired+1)
+	}
+	return max(s.from, s.Expired) + 1
+}
+
 // maxSections is the largest number of sections in a conversation.
 const maxSections = 64
 
@@ -97,8 +106,15 @@ func autoDelete(v *entity.View, _ *pb.AutoDeleteRequest) (*pb.AutoDeleteResponse
 }
 
 // onMessageSent schedules expiry for a new message, unless its section already has a timer.
-func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
+func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	last, ok := currentSection(tx)
+	if last.Seconds != sent.AutoDeleteSeconds && conversation.IsChatThread(tx) { // The chat's timer has changed.
+		if len(sections.Of(tx)) >= maxSections && sent.AutoDeleteSeconds != 0 {
+			return errAutoDeleteChangedTooOften
+		}
+		retentionRows.Put(tx, pb.RetentionPeriodKey{Seq: tx.Head().Message}, &pb.RetentionPeriod{Seconds: sent.AutoDeleteSeconds})
+		last, ok = currentSection(tx)
+	}
 	if !ok || last.Seconds == 0 || last.Timed {
 		return nil
 	}
@@ -153,7 +169,7 @@ func expireSection(tx *entity.Tx, s section, through uint64, closed bool, left *
 	limit := tx.Now().Add(-time.Duration(s.Seconds) * time.Second).UnixMilli()
 	gone := uint64(0)
 	next := int64(0)
-	from := max(s.from, s.Expired) + 1
+	from := s.next(tx)
 	last := from - 1
 	reached := limit
 	tx.Events(from, through, false, func(e *entity.Event) bool {
@@ -204,7 +220,7 @@ func check(v *entity.View, report func(sentence string)) {
 		if i+1 < len(all) {
 			through = all[i+1].from - 1
 		}
-		v.Events(max(s.from, s.Expired)+1, through, false, func(e *entity.Event) bool {
+		v.Events(s.next(v), through, false, func(e *entity.Event) bool {
 			_, message := e.Body.(*pb.MessageSent)
 			if message && s.Seconds != 0 && !s.Timed {
 				report("an expiring message has no timer")

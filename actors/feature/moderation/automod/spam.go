@@ -154,7 +154,7 @@ func isStranger(v *entity.View, _ *pb.IsStrangerRequest) (*pb.AutomodAnswer, err
 }
 
 func isOpen(v *entity.View, req *pb.IsOpenPlaceRequest) (*pb.AutomodAnswer, error) {
-	return &pb.AutomodAnswer{Yes: isOpenPost(v, req.Seq)}, nil
+	return &pb.AutomodAnswer{Yes: conversation.IsPublic(v) || isOpenPost(v, req.Seq)}, nil
 }
 
 func isOpenPost(v entity.Viewer, seq uint64) bool {

@@ -73,7 +73,7 @@ func moderatesPosts(v entity.Viewer) bool {
 	switch {
 	case conversation.HasPosts(v):
 		return v.Caller().IsTenant() || trust.RequireTribeModerator(v) == nil
-	case !conversation.IsThread(v):
+	case !conversation.IsThread(v) || conversation.IsChatThread(v):
 		return false
 	case v.Caller().IsTenant():
 		return true

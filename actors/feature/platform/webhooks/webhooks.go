@@ -73,6 +73,7 @@ func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 	info := conversation.Of(v)
 	s := &pb.WebhookSetting{Type: info.GetType(), ParentId: info.GetParentId(), Post: info.GetPost()}
 	switch {
+	case conversation.IsChatThread(v):
 	case conversation.IsThread(v):
 		above := entity.AskOptional[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.ParentId, Seq: s.Post})
 		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // ONLY_ME if the post was deleted.

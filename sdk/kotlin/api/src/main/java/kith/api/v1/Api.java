@@ -971,6 +971,31 @@ public final class Api {
     }
   }
 
+  /** Threads manages the replies to a message in a group, and the comments on a channel's post. That message is the thread's root. Like the comments on a tribe's post, a thread is a separate conversation. Call Open to get its ID, and use that with Messages.Send, History, Edit, Revoke and Reactions.React. Subscribe to its channel to receive its events. <p>Current members can read a thread if they can read its root. A thread has its chat's rights, slow mode, content protection and auto-delete timer. It is deleted with its root. In a channel, users who have blocked each other do not see each other's comments. Encrypted groups have no threads on the server. <p>The root's author, and users who reply or are mentioned, follow the thread automatically. A follower has an unread count, and gets a notice (see Notices) and a push notification for the first unread reply. */
+  public static final class Threads {
+    private Threads() {}
+
+    /** Threads.Open returns a message's thread, and creates it if necessary. It is idempotent. It fails with `thread_not_found` if the caller cannot read the message, or if the message cannot have a thread. */
+    public static Method<GetThreadRequest, GetThreadResponse> open() {
+      return new Method<>("Threads.Open", GetThreadRequest.getDefaultInstance(), GetThreadResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Threads.List returns a page of a group's or channel's threads, newest root first. It omits threads that have never had a reply. */
+    public static Method<ListThreadsRequest, ListThreadsResponse> list() {
+      return new Method<>("Threads.List", ListThreadsRequest.getDefaultInstance(), ListThreadsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Threads.SetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read. */
+    public static Method<FollowThreadRequest, ThreadResponse> setFollowing() {
+      return new Method<>("Threads.SetFollowing", FollowThreadRequest.getDefaultInstance(), ThreadResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Threads.MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. */
+    public static Method<MarkThreadReadRequest, ThreadResponse> markRead() {
+      return new Method<>("Threads.MarkRead", MarkThreadReadRequest.getDefaultInstance(), ThreadResponse.getDefaultInstance(), 0, 2, 1);
+    }
+  }
+
   /** Notices is a user's activity list for tribes and pages: comments, replies, mentions, meetup updates and pending moderation tasks. These do not affect the unread counts of conversations. Notices also trigger push notifications. <p>A second list has the notices about friends, followers and contacts. */
   public static final class Notices {
     private Notices() {}

@@ -110,6 +110,7 @@ public final class Events {
       case 624: return PostChanged.parseFrom(body);
       case 633: return Commented.parseFrom(body);
       case 634: return ActivityChanged.parseFrom(body);
+      case 635: return ThreadChanged.parseFrom(body);
       case 640: return FavouritesChanged.parseFrom(body);
       case 656: return RoomMessage.parseFrom(body);
       case 657: return RoomOccupancy.parseFrom(body);

@@ -1,0 +1,83 @@
+package conversation
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A chat thread is a thread whose root is a message in a group or channel, instead of a post. It asks its chat for
+// access as any thread does (see threads.go). But it accepts all content, and its subscribers receive its events.
+
+// threadRights are the rights that a thread takes from its group or channel.
+const threadRights Rights = 1<<pb.Right_SEND_IMAGES | 1<<pb.Right_SEND_VIDEOS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
+	1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_DELETE_MESSAGES
+
+// IsChatThread reports whether the conversation is a thread of a group or channel.
+func IsChatThread(v entity.Viewer) bool { return Of(v).GetParentType() != 0 }
+
+// IsGroupThread reports whether the conversation is a thread of a group. As in the group, all readers see the same
+// messages, regardless of blocks.
+func IsGroupThread(v entity.Viewer) bool { return Of(v).GetParentType() == pb.Conversation_GROUP }
+
+// MayHaveThreads reports whether any of the conversation's messages can have a thread already. It reads only the
+// conversation's row, so that a chat without threads pays nothing for them.
+func MayHaveThreads(v entity.Viewer) bool { return HasPosts(v) || Of(v).GetHasThreads() }
+
+// SupportsChatThreads reports whether the conversation is an unencrypted group or a channel.
+func SupportsChatThreads(v entity.Viewer) bool {
+	info := Of(v)
+	return info.GetType() == pb.Conversation_GROUP && !info.Encrypted || info.GetType() == pb.Conversation_CHANNEL
+}
+
+// FirstThreadRoot returns the lowest seq whose thread the current member m may read. Earlier threads could have replies
+// from m's absence. It runs on the group or channel.
+func FirstThreadRoot(v entity.Viewer, m *pb.Member) uint64 {
+	first := m.Readable[len(m.Readable)-1].From
+	if Of(v).HistoryHidden {
+		return max(first, m.Since+1)
+	}
+	return first
+}
+
+// ThreadRoot returns the message at seq if m may read its thread. It runs on the group or channel.
+func ThreadRoot(v *entity.View, m *pb.Member, scope entity.ReadScope, seq uint64) (*entity.Event, *pb.MessageSent, bool) {
+	if !isCurrent(m) || seq < FirstThreadRoot(v, m) {
+		return nil, nil, false
+	}
+	root, sent, err := MessageWithin(v, seq, scope)
+	return root, sent, err == nil && !sent.Revoked
+}
+
+// ChatThreadAccess returns a user's access to the thread of the message at seq. It runs on the group or channel.
+func ChatThreadAccess(v *entity.View, userID string, seq uint64) *pb.PostAccessResponse {
+	me, _ := Member(v, userID)
+	if entity.IsAutomated(userID) {
+		return &pb.PostAccessResponse{}
+	}
+	root, _, ok := ThreadRoot(v, me, v.ReadScope(v.Person(userID)), seq)
+	if !ok {
+		return &pb.PostAccessResponse{}
+	}
+	info := Of(v)
+	all := RightsOf(v, me)
+	access := &pb.PostAccessResponse{
+		Reads: true, Member: true, Number: me.Number, Moderates: all.Has(pb.Right_DELETE_MESSAGES), Author: root.By, Members: info.Members,
+		ChatType: info.Type, AutoDeleteSeconds: info.AutoDeleteSeconds, SlowModeSeconds: uint32(SlowModeInterval(v, me) / time.Second),
+	}
+	required := pb.Right_SEND
+	if info.Type == pb.Conversation_CHANNEL {
+		required = pb.Right_COMMENT
+		access.Closed = !info.Comments
+	}
+	if !all.Has(required) {
+		access.CommentError = entity.Public(RequireRight(v, me, required)).Proto()
+	}
+	rights := all & threadRights
+	if RequireCommenter(access) == nil {
+		rights |= NewRights(pb.Right_SEND)
+	}
+	access.Rights = rights.List()
+	return access
+}

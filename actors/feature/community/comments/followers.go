@@ -1,0 +1,173 @@
+package comments
+
+import (
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+var (
+	followers  = entity.TableBy[pb.ThreadFollowerKey]()
+	noticesDue = entity.TableBy[pb.ThreadNoticeDueKey]()
+)
+
+// followersBatch limits the followers that one Step notifies. Each costs three asks.
+const followersBatch = 20
+
+func setFollowing(tx *entity.Tx, req *pb.FollowThreadRequest) (*pb.ThreadResponse, error) {
+	if _, err := requireChatThread(tx, req.ConversationId, req.Seq); err != nil {
+		return nil, err
+	}
+	if pb.ThreadItem_Following_name[int32(req.Following)] == "" {
+		return nil, entity.ErrFieldInvalid.With("following", "must be FOLLOWED, MUTED or unset")
+	}
+	me, err := conversation.AddParticipant(tx, tx.Caller().User)
+	if err != nil {
+		return nil, err
+	}
+	key := pb.ThreadFollowerKey{Member: me.Number}
+	if !followers.Has(tx, key) || req.Following == 0 { // Replies from before following are not unread.
+		advanceMarker(tx, me, tx.Head().Seq)
+	}
+	if req.Following == 0 {
+		followers.Delete(tx, key)
+	} else {
+		followers.Put(tx, key, &pb.ThreadFollower{Muted: req.Following == pb.ThreadItem_MUTED})
+	}
+	if req.Following != pb.ThreadItem_FOLLOWED {
+		markNoticeSeen(tx)
+	}
+	resetNotice(tx, me)
+	return &pb.ThreadResponse{Thread: threadItem(&tx.View)}, nil
+}
+
+func markRead(tx *entity.Tx, req *pb.MarkThreadReadRequest) (*pb.ThreadResponse, error) {
+	if _, err := requireChatThread(tx, req.ConversationId, req.Seq); err != nil {
+		return nil, err
+	}
+	if me, _ := conversation.Member(tx, tx.Caller().User); me != nil { // Other readers leave no trace.
+		advanceMarker(tx, me, req.Through)
+		markNoticeSeen(tx)
+		resetNotice(tx, me)
+	}
+	return &pb.ThreadResponse{Thread: threadItem(&tx.View)}, nil
+}
+
+func advanceMarker(tx *entity.Tx, m *pb.Member, through uint64) {
+	if to := conversation.MessageAt(&tx.View, through); to.Ordinal > conversation.ReadPosition(&tx.View, m).Ordinal {
+		conversation.AdvanceMarker(tx, m, to)
+	}
+}
+
+func markNoticeSeen(tx *entity.Tx) {
+	info := conversation.Of(tx)
+	tx.Tell(tx.Caller().Ref(), &pb.MarkActivitySeenRequest{ConversationId: info.ParentId, Seq: info.Post})
+}
+
+// resetNotice makes the next reply notify m, if m follows the thread and has not muted it.
+func resetNotice(tx *entity.Tx, m *pb.Member) {
+	follower, follows := followers.Get(tx, pb.ThreadFollowerKey{Member: m.Number})
+	key := pb.ThreadNoticeDueKey{Member: m.Number}
+	switch due := follows && !follower.Muted; {
+	case due == noticesDue.Has(tx, key):
+	case due:
+		noticesDue.Put(tx, key, &pb.ThreadNoticeDue{})
+	default:
+		noticesDue.Delete(tx, key)
+	}
+}
+
+// follow makes a user follow the thread from its latest reply, which stays unread. It keeps an existing mute.
+func follow(tx *entity.Tx, userID string) *pb.Member {
+	m, err := conversation.AddParticipant(tx, userID)
+	if err != nil { // A colliding user number must not fail another user's reply.
+		return nil
+	}
+	if key := (pb.ThreadFollowerKey{Member: m.Number}); !followers.Has(tx, key) {
+		followers.Put(tx, key, &pb.ThreadFollower{})
+		advanceMarker(tx, m, tx.Head().Message-1)
+		resetNotice(tx, m)
+	}
+	return m
+}
+
+// notifyOfReply updates a chat thread's followers after a reply. It notifies the mentioned users and the user being
+// replied to, and leaves the other followers to notifyPage.
+func notifyOfReply(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, access *pb.PostAccessResponse) {
+	reply := tx.Head().Message
+	page := &pb.NotifyFollowersRequest{Reply: reply}
+	if me := follow(tx, tx.Caller().User); me != nil {
+		if !noticesDue.Has(tx, pb.ThreadNoticeDueKey{Member: me.Number}) {
+			markNoticeSeen(tx)
+		}
+		advanceMarker(tx, me, reply)
+		resetNotice(tx, me)
+		page.Notified = append(page.Notified, me.Number)
+	}
+	if !thread.RootFollowed && access.Author != "" && conversation.ParentPostAccess(tx, access.Author).GetReads() {
+		follow(tx, access.Author)
+	}
+	thread.RootFollowed = true
+	if conversation.IsQuiet(sent) {
+		return
+	}
+	notices := slices.DeleteFunc(directNotices(tx, sent), func(n *pb.NotifyOfPostRequest) bool {
+		return n.Why == pb.PostNotice_REPLIED && hasMuted(tx, n.UserId)
+	})
+	for _, notice := range sendNotices(tx, notices, access) {
+		if m := follow(tx, notice.UserId); m != nil {
+			page.Notified = append(page.Notified, m.Number)
+		}
+	}
+	for key := range noticesDue.Scan(tx, nil) {
+		if !slices.Contains(page.Notified, key.Member) {
+			tx.Continue(page)
+			break
+		}
+	}
+}
+
+func hasMuted(v entity.Viewer, userID string) bool {
+	m, _ := conversation.Member(v, userID)
+	follower, _ := followers.Get(v, pb.ThreadFollowerKey{Member: m.GetNumber()})
+	return follower.GetMuted()
+}
+
+// notifyPage notifies a batch of followers of a reply. A follower who has lost access stops following. One who is
+// separated from the author by a block waits for the next reply.
+func notifyPage(tx *entity.Tx, req *pb.NotifyFollowersRequest) (*pb.NotifyFollowersResponse, error) {
+	if !conversation.IsChatThread(tx) || !conversation.MessageExists(tx, req.Reply) {
+		return &pb.NotifyFollowersResponse{}, nil
+	}
+	var batch []*pb.Member
+	scanned := 0
+	for key := range noticesDue.ScanAfter(tx, nil, pb.ThreadNoticeDueKey{Member: req.After}) {
+		m, _ := conversation.Member(tx, conversation.Name(tx, key.Member))
+		if m != nil && !slices.Contains(req.Notified, m.Number) && conversation.ReadPosition(&tx.View, m).Seq < req.Reply {
+			batch = append(batch, m)
+		}
+		scanned++
+		if scanned == followersBatch {
+			tx.Continue(&pb.NotifyFollowersRequest{Reply: req.Reply, After: key.Member, Notified: req.Notified})
+			break
+		}
+	}
+	author := tx.Event(req.Reply).By
+	recipients := entity.Each(tx, batch, func(m *pb.Member) recipient { return checkRecipient(tx, author, m.UserId, nil) })
+	for i, m := range batch {
+		switch {
+		case !recipients[i].access.GetMember():
+			followers.Delete(tx, pb.ThreadFollowerKey{Member: m.Number})
+		case recipients[i].seesAuthor:
+			notice := newNotice(tx, m.UserId, pb.PostNotice_COMMENTED, req.Reply)
+			notice.By = author
+			conversation.Notify(tx, notice)
+		default:
+			continue
+		}
+		noticesDue.Delete(tx, pb.ThreadNoticeDueKey{Member: m.Number})
+	}
+	return &pb.NotifyFollowersResponse{}, nil
+}

@@ -1,0 +1,119 @@
+package comments
+
+import (
+	"cmp"
+	"math"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// maxThreadsPage limits the threads that one List call queries.
+	maxThreadsPage = 50
+	// maxThreadsScanned limits the roots that one List call reads, including those hidden from the caller.
+	maxThreadsScanned = 200
+)
+
+// openThread implements Threads.Open.
+func openThread(tx *entity.Tx, req *pb.GetThreadRequest) (*pb.GetThreadResponse, error) {
+	access, err := requireChatThread(tx, req.ConversationId, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.GetThreadResponse{Thread: threadItem(&tx.View), Rights: access.Rights}
+	if err := conversation.RequireCommenter(access); err != nil {
+		resp.SendError = entity.Public(err).Proto()
+	}
+	return resp, nil
+}
+
+// requireChatThread returns the caller's access to the thread of a message in a group or channel, and creates the
+// thread if necessary.
+func requireChatThread(tx *entity.Tx, chat, root uint64) (*pb.PostAccessResponse, error) {
+	access, err := requireReader(tx, chat, root)
+	if err != nil || access.ChatType == 0 {
+		return nil, conversation.ErrThreadNotFound
+	}
+	return access, create(tx, chat, root, access)
+}
+
+// threadItem returns the thread as the caller sees it. It does not check access.
+func threadItem(v *entity.View) *pb.ThreadItem {
+	thread, _ := threads.Get(v)
+	item := &pb.ThreadItem{
+		ThreadId: v.Self().ID, Seq: conversation.Of(v).GetPost(), Replies: thread.GetTotal(), LastReplyAt: thread.GetLastReplyAt(),
+	}
+	me, _ := conversation.Member(v, v.Caller().User)
+	if me == nil {
+		return item
+	}
+	read := conversation.ReadPosition(v, me)
+	item.Read = read.Seq
+	if follower, ok := followers.Get(v, pb.ThreadFollowerKey{Member: me.Number}); ok {
+		item.Following = pb.ThreadItem_FOLLOWED
+		if follower.Muted {
+			item.Following = pb.ThreadItem_MUTED
+		}
+		item.Unread, _ = conversation.Unread(v, me, read)
+	}
+	return item
+}
+
+func threadState(v *entity.View, _ *pb.ThreadStateRequest) (*pb.ThreadResponse, error) {
+	return &pb.ThreadResponse{Thread: threadItem(v)}, nil
+}
+
+// listThreads implements Threads.List. It runs on the group or channel.
+func listThreads(v *entity.View, req *pb.ListThreadsRequest) (*pb.ListThreadsResponse, error) {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ListThreadsResponse{}
+	if !conversation.Of(v).HasThreads {
+		return resp, nil
+	}
+	limit := int(min(cmp.Or(req.Limit, maxThreadsPage), maxThreadsPage))
+	after := max(req.After, conversation.FirstThreadRoot(v, me)-1) // The cursor must not reveal earlier threads.
+	scope := v.ReadScope(v.Caller())
+	var roots []*pb.Quote
+	var asks []*pb.ThreadStateRequest
+	scanned := 0
+	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: cmp.Or(req.Before, math.MaxUint64)}) {
+		if key.Seq <= after {
+			break
+		}
+		if len(asks) == limit || scanned == maxThreadsScanned {
+			resp.Before = key.Seq + 1
+			break
+		}
+		scanned++
+		if root, sent, ok := conversation.ThreadRoot(v, me, scope, key.Seq); ok {
+			roots = append(roots, conversation.Quote(v, root, sent))
+			asks = append(asks, &pb.ThreadStateRequest{ConversationId: v.Self().ID, Seq: key.Seq})
+		}
+	}
+	for i, answer := range entity.AskAll[*pb.ThreadResponse](v, asks) {
+		if answer.Err == nil { // A damaged thread must not hide the others.
+			item := answer.Reply.Thread.CloneVT()
+			item.Root = roots[i]
+			resp.Threads = append(resp.Threads, item)
+		}
+	}
+	return resp, nil
+}
+
+// announceThread runs on the group or channel.
+func announceThread(tx *entity.Tx, req *pb.AnnounceThreadRequest) (*pb.AnnounceThreadResponse, error) {
+	change := req.GetChange()
+	if !conversation.MessageExists(tx, change.GetSeq()) {
+		return &pb.AnnounceThreadResponse{}, nil
+	}
+	if !conversation.AllMayRead(tx, change.Seq) {
+		change = &pb.ThreadChanged{}
+	}
+	tx.As(entity.Caller{Tenant: tx.Self().Tenant}, func() { tx.Signal(change) }) // The signal has no author.
+	return &pb.AnnounceThreadResponse{}, nil
+}
