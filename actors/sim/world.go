@@ -78,6 +78,7 @@ func tenants() map[string]*policy.Policy {
 		} {
 			policy.KeyOf(key).Set(&p, value)
 		}
+		EnableSocialFeatures(&p)
 		p.Terms = &policy.Terms{{Number: 1, Texts: []policy.TermsText{{Language: "en", Text: "We store messages."}}}}
 		p.Assistants = []*pb.AssistantItem{Assistant("ask")}
 		all[name] = &p
@@ -93,6 +94,13 @@ func tenants() map[string]*policy.Policy {
 	policy.KeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)
 	policy.KeyOf("message_ttl").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
 	return all
+}
+
+// EnableSocialFeatures turns on friends, followers, tribes and rooms, so that a test can cover them under any profile.
+func EnableSocialFeatures(p *policy.Policy) {
+	for _, key := range []string{"friends", "followers", "tribes", "rooms"} {
+		policy.KeyOf(key).Set(p, true)
+	}
 }
 
 // policyCount returns the value of a policy key by its name, because the simulation shares no

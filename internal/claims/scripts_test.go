@@ -76,6 +76,7 @@ func TestScripts(t *testing.T) {
 				reg := registryWith(t, reg, fault)
 				s := &script{Server: sim.NewServer(reg), t: t, reg: reg, claim: c, fault: fault, fields: map[string]string{}}
 				p, _ := policy.Profile(profile)
+				sim.EnableSocialFeatures(&p) // The promises must also hold if the operator turns them on.
 				s.SetPolicy(p)
 				s.QueryRows = recordingReader{s.Rows(), &s.reads}
 				s.injectFault()

@@ -8,6 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/sim"
 )
 
 func (s *server) declareAge(id, date string) (c entity.Caller, refused bool) {
@@ -19,6 +20,7 @@ func (s *server) declareAge(id, date string) (c entity.Caller, refused bool) {
 func newServerWithAges(t *testing.T) *server {
 	s := newServer(t)
 	pol, _ := policy.Profile("baba")
+	sim.EnableSocialFeatures(&pol)
 	policy.KeyOf("encrypt_directs").Set(&pol, false) // These tests send plain text.
 	s.SetPolicy(pol)
 	return s

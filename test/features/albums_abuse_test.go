@@ -7,6 +7,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/sim"
 )
 
 // reportItem reports an item, and returns the open cases.
@@ -33,6 +34,7 @@ func (g *albumFixture) makeFriends(a, b entity.Caller) {
 // makeMinor makes the given user a minor, and all other users adults.
 func (g *albumFixture) makeMinor(minor entity.Caller) {
 	pol, _ := policy.Profile("baba")
+	sim.EnableSocialFeatures(&pol)
 	g.SetPolicy(pol)
 	for _, p := range g.people {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})

@@ -10,6 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/sim"
 )
 
 // albumFixture is a tribeFixture with a public, shared album, created by the second member.
@@ -188,6 +189,7 @@ func TestAlbums_StrangersDoNotSeeItemsOfMinor(t *testing.T) {
 	g := newAlbumFixture(t, 3)
 	adult, minor := g.add(g.people[1], 1), g.add(g.people[2], 1)
 	pol, _ := policy.Profile("baba")
+	sim.EnableSocialFeatures(&pol)
 	g.SetPolicy(pol)
 	for _, p := range g.people {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})

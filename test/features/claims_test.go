@@ -25,6 +25,7 @@ func TestClaims_Retention(t *testing.T) {
 	rows := collectExpiringRows(t)
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
 		promised, _ := policy.Profile(profile)
+		sim.EnableSocialFeatures(&promised) // The promises must also hold if the operator turns them on.
 		soak := sim.Soak{Seed: *seed, Policy: promised, Promised: &promised, PerDay: 12, Daily: writeExpiringRows, StatsDays: []int{*retentionDays}}
 		if fault != "" {
 			if err := sim.Override(&soak.Policy, fault); err != nil {

@@ -52,6 +52,7 @@ func TestSoak(t *testing.T) {
 	}
 	t.Parallel()
 	pol, _ := policy.Profile("kaliu")
+	sim.EnableSocialFeatures(&pol)
 	for name, keep := range map[string]time.Duration{"messages are kept for good": 0, "messages are kept for a day": 24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			soak := sim.Soak{

@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errRoomsDisabled = entity.DefineError(entity.Unsupported, "rooms_disabled",
+		"rooms are turned off on this server")
 	errRoomSenderRateLimited = entity.DefineError(entity.Exhausted, "room_sender_rate_limited",
 		"you are sending messages too fast; wait a moment")
 	errRoomRateLimited = entity.DefineError(entity.Exhausted, "room_rate_limited",

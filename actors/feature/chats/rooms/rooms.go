@@ -54,6 +54,9 @@ var ownRooms = entity.TableBy[pb.OwnRoomKey]()
 const ownRoomsPage = 20
 
 func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, error) {
+	if !enabled.Of(tx) {
+		return nil, errRoomsDisabled
+	}
 	if conversation.Info.Has(tx) {
 		return nil, entity.ErrRequestIDReused
 	}

@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errFollowersDisabled = entity.DefineError(entity.Unsupported, "followers_disabled",
+		"pages and followers are turned off on this server")
 	errCannotFollowBlockedUser = entity.DefineError(entity.Denied, "cannot_follow_blocked_user",
 		"you have blocked this user; unblock them to follow them")
 	errDailyFollowRequestLimitReached = entity.DefineError(entity.TooLarge, "daily_follow_request_limit_reached",

@@ -9,6 +9,9 @@ import (
 )
 
 var (
+	enabled = policy.NewBool("followers", false, policy.Setting[bool]{
+		Profiles: map[string]bool{"kaliu": true, "dev": true, "bench": true},
+		About:    "gives each user a page that others can follow. Turning it off keeps existing pages and their followers."})
 	maxFollowers = policy.NewInt("max_followers", 5_000_000, policy.Setting[int]{Unit: "people", Min: 1, Max: 10_000_000,
 		About: "limits the number of followers per user. Each follower uses a few small rows, and a post is stored only once for all of them."})
 	maxRequests = policy.NewInt("max_follow_requests", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 5000,
@@ -85,6 +88,9 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	}
 	if _, here := conversation.Member(tx, me); here {
 		return &pb.FollowResponse{ConversationId: tx.Self().ID}, nil
+	}
+	if !enabled.Of(tx) {
+		return nil, errFollowersDisabled
 	}
 	// A block can arrive between the ask and the rerun of this Step. Including the block count in the
 	// request invalidates the stale reply.

@@ -45,6 +45,9 @@ var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 }}
 
 func open(tx *entity.Tx, _ *pb.OpenPageRequest) (*pb.OpenPageResponse, error) {
+	if !enabled.Of(tx) && conversation.Of(tx).GetPageOf() == "" {
+		return nil, errFollowersDisabled
+	}
 	return &pb.OpenPageResponse{ConversationId: tx.Self().ID}, create(tx, tx.Caller().User)
 }
 

@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errTribesDisabled = entity.DefineError(entity.Unsupported, "tribes_disabled",
+		"tribes are turned off on this server")
 	errTribeNotJoinable = entity.DefineError(entity.Denied, "tribe_not_joinable",
 		"this tribe was deleted and is not accepting new members")
 	errTribeGracePeriodRequired = entity.DefineError(entity.Invalid, "tribe_grace_period_required",

@@ -20,6 +20,9 @@ const day = 24 * time.Hour
 const maxRecords = 20
 
 var (
+	enabled = policy.NewBool("tribes", true, policy.Setting[bool]{
+		Profiles: map[string]bool{"baba": false, "easemob": false, "chatters": false},
+		About:    "lets users create and join tribes, which are communities with posts, events and groups. Turning it off keeps existing tribes for their members."})
 	maxOwned = policy.NewInt("max_tribes_owned", 10, policy.Setting[int]{Unit: "tribes", Min: 0, Max: 1000,
 		About: "limits the number of tribes that a user can own, because each can reserve a unique name. Inheriting a tribe from a departing owner can exceed the limit."})
 	maxJoined = policy.NewInt("max_tribes_joined", 100, policy.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
@@ -37,6 +40,9 @@ var (
 func onJoin(tx *entity.Tx, users []string, by uint32) error {
 	if !isTribe(tx) {
 		return requireTribeMembers(tx, users)
+	}
+	if !enabled.Of(tx) { // This also rejects the founder of a new tribe.
+		return errTribesDisabled
 	}
 	if conversation.Of(tx).Frozen {
 		return errTribeNotJoinable

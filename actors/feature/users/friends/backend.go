@@ -7,6 +7,9 @@ import (
 )
 
 func add(tx *entity.Tx, req *pb.AddFriendRequest) (*pb.AddFriendResponse, error) {
+	if !enabled.Of(tx) {
+		return nil, errFriendsDisabled
+	}
 	mine, err := sideOf(tx, req.UserId, req.FriendUserId)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errFriendsDisabled = entity.DefineError(entity.Unsupported, "friends_disabled",
+		"friends are turned off on this server")
 	errFriendshipNotAllowed = entity.DefineError(entity.Denied, "friendship_not_allowed",
 		"these users cannot be made friends, because one has blocked the other or only one is a minor")
 	errFriendRequestToBlockedUser = entity.DefineError(entity.Denied, "friend_request_to_blocked_user",

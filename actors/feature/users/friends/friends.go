@@ -53,6 +53,9 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
+	enabled = policy.NewBool("friends", false, policy.Setting[bool]{
+		Profiles: map[string]bool{"kaliu": true, "easemob": true, "dev": true, "bench": true},
+		About:    "lets users become friends, a mutual relationship in addition to contacts. Turning it off keeps existing friendships."})
 	maxFriends = policy.NewInt("max_friends", 3000, policy.Setting[int]{Unit: "people", Min: 1, Max: 5000,
 		About: "limits the number of friends per user. The default matches Easemob and Tencent."})
 	maxAsked = policy.NewInt("max_friend_requests", 20, policy.Setting[int]{Unit: "requests", Min: 1, Max: 1000,

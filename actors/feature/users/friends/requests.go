@@ -10,6 +10,9 @@ import (
 )
 
 func sendRequest(tx *entity.Tx, req *pb.SendFriendRequest) (*pb.SendFriendResponse, error) {
+	if !enabled.Of(tx) {
+		return nil, errFriendsDisabled
+	}
 	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
