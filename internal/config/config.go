@@ -116,6 +116,8 @@ type Config struct {
 	MaxUnauthenticated int `toml:"max_unauthenticated"`
 	// HTTP configures limits for HTTP connections and requests.
 	HTTP httpapi.Config `toml:"http"`
+	// Branding replaces Kith's name and icon in the web client.
+	Branding Branding `toml:"branding"`
 	// Map configures the street map in the web client.
 	Map httpapi.MapConfig `toml:"map"`
 	// Log configures logging to standard error.
@@ -265,6 +267,21 @@ type Tenant struct {
 	ContentReview moderation.MessageConfig `toml:"content_review"`
 	// Calendar defines the business days for appeals and rights requests. Default: Monday to Friday in UTC.
 	Calendar Calendar `toml:"calendar"`
+}
+
+// Branding is the name and icon that the web client shows on its sign-in page, in the browser's tab and as an
+// installed app. All tenants share it.
+type Branding struct {
+	// Name is the name of your service, such as "Harbor Club". Default: "Kith", and the host name on the sign-in page.
+	Name string `toml:"name"`
+	// Icon is a square PNG file of at least 192 pixels and at most 256 KiB. 512 pixels look best. It is read at
+	// startup. Default: Kith's logo.
+	Icon string `toml:"icon"`
+}
+
+// HasPhoneNumbers reports whether a tenant's users can have verified phone numbers, from a code or from their tokens.
+func (c Config) HasPhoneNumbers(t Tenant) bool {
+	return t.Accounts != kithAccounts || t.SignIn.Phone.IsSet() || c.Mailbox != nil
 }
 
 // KeyFiles holds the paths of a tenant's token verification keys. Relative paths are resolved against the

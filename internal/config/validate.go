@@ -65,6 +65,7 @@ func (c Config) Validate() error {
 	c.checkTLS(&k)
 	c.checkPublicURL(&k)
 	c.checkSecurity(&k)
+	c.Branding.check(&k)
 	// Pebble requires the lower bounds. The upper bounds only catch typos.
 	k.number("storage.cache_bytes", c.Storage.CacheBytes, minStoreBytes, 1<<40)
 	k.number("storage.mem_table_bytes", c.Storage.MemTableBytes, minStoreBytes, 2<<30)
@@ -172,6 +173,15 @@ func (c Config) checkSecurity(k *checker) {
 	}
 	if c.LinkSecret != "" && len(c.LinkSecret) < minLinkSecretBytes {
 		k.refuse("link_secret is too short; it must have at least %d random characters", minLinkSecretBytes)
+	}
+}
+
+// maxBrandingNameBytes keeps the name short enough for a heading.
+const maxBrandingNameBytes = 64
+
+func (b Branding) check(k *checker) {
+	if len(b.Name) > maxBrandingNameBytes {
+		k.refuse("branding.name is %d bytes long; the limit is %d", len(b.Name), maxBrandingNameBytes)
 	}
 }
 

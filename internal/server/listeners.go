@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -28,7 +27,6 @@ import (
 	"kith/internal/config"
 	"kith/internal/datadir"
 	"kith/internal/monitor"
-	"kith/web"
 )
 
 func (n *Node) certificateService() service {
@@ -81,9 +79,8 @@ func (n *Node) openClients() error {
 	limits.Origins = n.Config.Origins
 	limits.Proxies = proxies
 	limits.HTTPS = n.Config.IsHTTPS()
-	var page fs.FS
-	if n.Config.Web {
-		page = web.Files()
+	if err := n.loadWebClient(); err != nil {
+		return err
 	}
 	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
 		Registry:  registry,
@@ -95,7 +92,7 @@ func (n *Node) openClients() error {
 		Now:       monotonicNow,
 		Metrics:   n.Metrics,
 		Log:       n.Log,
-		Page:      page,
+		Page:      n.webClient.Files,
 		Map:       n.Config.Map,
 		Connect:   n.Config.Calls.LiveKit.Origins(),
 		Tenant:    n.Host.Tenant,

@@ -51,6 +51,7 @@ import (
 	"kith/internal/service/webhooks"
 	"kith/internal/tracing"
 	"kith/storage"
+	"kith/web"
 )
 
 // Version is set by the linker in releases.
@@ -108,6 +109,7 @@ type Node struct {
 	sponsored    *sponsored.Service
 	Verifier     *auth.Verifier
 	tokens       *auth.Cache // in front of Verifier
+	webClient    web.Branded
 	certs        *certs.Source
 	requests     *ratelimit.Requests // per-user rate limits, shared by HTTP and WebSocket
 

@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"kith/gateway/httpapi"
-	"kith/web"
 )
 
 // mountPortalPage serves the developer portal. It is the web client's page, whose script checks the path.
@@ -15,7 +14,7 @@ func (n *Node) mountPortalPage(h *httpapi.Server) error {
 	if !n.Config.Web || !n.Config.HasPlatform() {
 		return nil
 	}
-	page, err := fs.ReadFile(web.Files(), file)
+	page, err := fs.ReadFile(n.webClient.Files, file)
 	if err != nil {
 		return fmt.Errorf("load the developer portal: %w", err)
 	}

@@ -87,6 +87,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Open: n.sealSecrets},
 		{Open: n.openSignIn, Mount: func(h *httpapi.Server) error { return n.SignIn.Mount(h) }},
 		{Mount: n.mountEasemob},
+		{Mount: n.mountWebClient},
 		{Mount: n.mountPortalPage},
 		{Mount: n.mountPublicPages},
 		{Mount: (&calendars.Service{ClientURL: n.clientURL}).Mount},

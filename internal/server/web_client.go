@@ -1,0 +1,63 @@
+package server
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+
+	"kith/actors/policy"
+	"kith/gateway/httpapi"
+	"kith/web"
+)
+
+// featuresPath lists the optional features of the tenant in the query, so that the web client can omit the others.
+const featuresPath = "/features.json"
+
+// featureKeys are the policy keys that featuresPath reports. Other features report their state in their own methods.
+var featureKeys = []string{"friends", "followers", "tribes", "rooms", "public_chats"}
+
+// loadWebClient prepares the web client's files, unless it is disabled.
+func (n *Node) loadWebClient() (err error) {
+	if !n.Config.Web {
+		return nil
+	}
+	var icon []byte
+	if path := n.Config.Branding.Icon; path != "" {
+		if icon, err = os.ReadFile(path); err != nil {
+			return fmt.Errorf("branding.icon: %w", err)
+		}
+	}
+	if n.webClient, err = web.Brand(n.Config.Branding.Name, icon); err != nil {
+		return fmt.Errorf("branding: %w", err)
+	}
+	return nil
+}
+
+// mountWebClient serves the parts of the web client that depend on the configuration.
+func (n *Node) mountWebClient(h *httpapi.Server) error {
+	if !n.Config.Web {
+		return nil
+	}
+	routes := []httpapi.Route{{Path: featuresPath, Name: "page", Serve: n.serveFeatures}}
+	for path, icon := range n.webClient.Icons {
+		routes = append(routes, httpapi.Route{Path: path, Name: "page", Serve: httpapi.StaticFile(path, icon, true)})
+	}
+	return h.Mount(routes...)
+}
+
+func (n *Node) serveFeatures(x *httpapi.Exchange) *httpapi.Problem {
+	t := n.Tenants.Named(string(x.Ctx.QueryArgs().Peek("tenant")))
+	if t == nil {
+		return httpapi.ProblemOf(httpapi.ErrPathNotFound)
+	}
+	settings := settingsOf(t)
+	features := map[string]any{"phone_numbers": n.Config.HasPhoneNumbers(*settings.Tenant)}
+	for _, name := range featureKeys {
+		features[name] = policy.KeyOf(name).Value(&settings.Policy)
+	}
+	body, _ := json.Marshal(features) // Encoding booleans cannot fail.
+	x.Ctx.Response.Header.Set("Cache-Control", "no-cache")
+	x.Ctx.SetContentType("application/json")
+	x.Ctx.SetBody(body)
+	return nil
+}
