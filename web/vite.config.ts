@@ -79,7 +79,12 @@ export default defineConfig({
   },
   server: {
     fs: { allow: ['.', sdk] },
-    proxy: { '/connection': { target: server, ws: true }, '/v1': server, '/map.json': server },
+    proxy: {
+      '/connection': { target: server, ws: true },
+      '/v1': server,
+      '/map.json': server,
+      '/features.json': server,
+    },
   },
   test: {
     include: ['src/**/*.test.ts', '../sdk/typescript/src/**/*.test.{ts,mjs}'],

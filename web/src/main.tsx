@@ -40,6 +40,8 @@ import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { startSession } from './identity/accounts/start-session.ts';
 import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18n/index.ts';
 import { unreadNotices } from './store/tribe-activity.ts';
+import { appName, showUnreadCount } from './store/branding.ts';
+import { hasAskTab, hasTribesTab } from './store/features.ts';
 
 /** True once the server reports that Nearby is disabled. The Nearby route then shows the chat list. */
 const unoffered = computed(() => Boolean(nearby.value) && !nearbyEnabled.value);
@@ -47,10 +49,7 @@ const unoffered = computed(() => Boolean(nearby.value) && !nearbyEnabled.value);
 function App() {
   const at = route.value;
   const near = at.at === 'nearby' && !unoffered.value;
-  useEffect(() => {
-    document.title = unread.value ? `(${unread.value}) Kith` : 'Kith';
-    document.querySelector<HTMLLinkElement>('link[rel=icon]')!.href = `/art/kith${unread.value ? '-unread' : ''}.svg`;
-  }, [unread.value]);
+  useEffect(() => showUnreadCount(unread.value), [unread.value]);
   if (!me.value || (closeCode.value && !connected.value))
     return <Lazy load={() => import('./identity/accounts/sign-in.tsx')} name="SignIn" />;
   return (
@@ -120,13 +119,14 @@ function NavRail() {
   const at = 'tribe' in route.value ? 'tribes' : route.value.at;
   const pendingCount = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
   const waiting = unread.value + invitations.value.length;
+  const inChats = at === 'chats' || at === 'chat' || at === 'public' || (at === 'ask' && !hasAskTab.value);
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
-    <nav class="rail" aria-label="Kith">
-      <a href="#/" class="home" aria-label="Kith">
+    <nav class="rail" aria-label={appName}>
+      <a href="#/" class="home" aria-label={appName}>
         <Logo />
       </a>
-      <a class="rail-link" href="#/" aria-current={here(at === 'chats' || at === 'chat' || at === 'public')}>
+      <a class="rail-link" href="#/" aria-current={here(inChats)}>
         <Icon name="chats" />
         <span>{t.chats}</span>
         {waiting > 0 && (
@@ -136,15 +136,17 @@ function NavRail() {
           </span>
         )}
       </a>
-      <a class="rail-link" href={toTribe()} aria-current={here(at === 'tribes')}>
-        <Icon name="tribes" />
-        <span>{t.tribes}</span>
-        {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0) && (
-          <span class="badge dot">
-            <span class="sr"> {t.unreadWord}</span>
-          </span>
-        )}
-      </a>
+      {hasTribesTab.value && (
+        <a class="rail-link" href={toTribe()} aria-current={here(at === 'tribes')}>
+          <Icon name="tribes" />
+          <span>{t.tribes}</span>
+          {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0) && (
+            <span class="badge dot">
+              <span class="sr"> {t.unreadWord}</span>
+            </span>
+          )}
+        </a>
+      )}
       <a class="rail-link" href={toPerson()} aria-current={here(at === 'people')}>
         <Icon name="people" />
         <span>{t.people}</span>
@@ -155,10 +157,12 @@ function NavRail() {
           </span>
         )}
       </a>
-      <a class="rail-link" href={toAsk()} aria-current={here(at === 'ask')}>
-        <Icon name="ask" />
-        <span>{t.ask}</span>
-      </a>
+      {hasAskTab.value && (
+        <a class="rail-link" href={toAsk()} aria-current={here(at === 'ask')}>
+          <Icon name="ask" />
+          <span>{t.ask}</span>
+        </a>
+      )}
       {nearbyEnabled.value && (
         <a class="rail-link" href={toNearby} aria-current={here(at === 'nearby')}>
           <Icon name="nearby" />

@@ -288,6 +288,10 @@ browserTest('one makes a group, leads it and changes settings by keyboard alone'
   await hasFocus(start);
   await keyboard.press('Enter');
   await hasFocus(page.getByRole('dialog').getByRole('searchbox'));
+  await keyboard.press('ArrowDown');
+  await hasFocus(page.getByRole('button', { name: 'New group' }));
+  await keyboard.press('Enter');
+  await hasFocus(page.getByRole('dialog', { name: 'Add members' }).getByRole('searchbox'));
   await keyboard.type('bob');
   await keyboard.press('Enter');
   await page.getByRole('button', { name: 'Remove Bob' }).waitFor();
@@ -295,7 +299,7 @@ browserTest('one makes a group, leads it and changes settings by keyboard alone'
   const found = page.getByRole('dialog').getByRole('checkbox', { name: 'Cat' });
   for (let i = 0; i < 3 && !(await isFocused(found)); i++) await keyboard.press('ArrowDown');
   await keyboard.press('Space');
-  await tabTo(ann, page.getByRole('button', { name: 'Group or channel', exact: true }));
+  await tabTo(ann, page.getByRole('button', { name: 'Continue', exact: true }));
   await keyboard.press('Enter');
   await hasFocus(page.getByRole('textbox', { name: 'Name' }));
   await keyboard.type('Boats');

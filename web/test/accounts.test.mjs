@@ -158,7 +158,8 @@ withAccounts(
     await ann.byCode();
     await ann.namesHerself();
     await ann.press('New chat, group or channel');
-    await ann.press('Group or channel');
+    await ann.page.getByRole('button', { name: 'New group' }).click();
+    await ann.press('Continue');
     await ann.page.getByPlaceholder('Name').fill('Boats');
     const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), ann.press('Add photo')]);
     await chooser.setFiles(await sampleImage('bay'));

@@ -118,7 +118,8 @@ async function signUpAndSendPhoto(server) {
     await eve.visits();
     await eve.signsUp('eve_fox');
     await eve.presses(/^New chat/);
-    await eve.presses(/^Group or channel$/);
+    await eve.presses(/^New group/);
+    await eve.presses(/^Continue$/);
     await eve.types(/^Name$/, 'Photos');
     await eve.presses(/^Create$/);
     await eve.sendsPhoto(photo);

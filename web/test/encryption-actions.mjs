@@ -67,7 +67,8 @@ export async function downloads(person, click) {
 /** fillsGroupForm opens the form for a new group, and turns on encryption. */
 export async function fillsGroupForm(person, name) {
   await button(person.page, 'New chat, group or channel').click();
-  await button(sheet(person), /group or channel/i).click();
+  await button(sheet(person), /^New group/).click();
+  await button(sheet(person), 'Continue').click();
   await sheet(person).getByRole('textbox', { name: 'Name' }).fill(name);
   await sheet(person).getByRole('switch', { name: 'End-to-end encryption' }).check();
 }

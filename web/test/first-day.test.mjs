@@ -54,9 +54,10 @@ async function startSecretChat(ann, bob, photo) {
 async function sharePhotoInGroup(ann, bob, photo) {
   await ann.presses(/^Back to chats$/);
   await ann.presses(/^New chat/);
+  await ann.presses(/^New group/);
   await ann.types(/username/, 'bob_ray');
   await ann.presses(/Bob @bob_ray/);
-  await ann.presses(/^Group or channel$/);
+  await ann.presses(/^Continue$/);
   await ann.types(/^Name$/, 'Hikers');
   await ann.presses(/^Create$/);
   await bob.opens(/Hikers/);

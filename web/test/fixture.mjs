@@ -84,7 +84,7 @@ export const shared = {
     const browser = needsFullBrowser(settings) ? await this.fullBrowser() : this.browser;
     const context = await browser.newContext({
       viewport: { width: 1280, height: 800 },
-      locale: 'en',
+      locale: 'en-GB',
       reducedMotion: savesCpu ? 'reduce' : 'no-preference',
       ...settings,
     });
@@ -279,7 +279,7 @@ class Person {
   async opensApp() {
     this.page = await this.context.newPage();
     await this.page.goto(this.signInLink());
-    await this.page.getByRole('navigation', { name: 'Kith' }).waitFor();
+    await this.page.getByRole('navigation').first().waitFor();
   }
 
   /** closesPage closes the page without notifying the server. */

@@ -120,6 +120,7 @@ browserTest('a group is made with whom one knows, and one reads who is not in it
   await ann.row('Bob').waitFor();
   await ann.chats.getByRole('button', { name: 'New chat, group or channel' }).click();
   const sheet = ann.page.getByRole('dialog');
+  await sheet.getByRole('button', { name: 'New group' }).click();
   for (const [who, words] of [
     ['Bob', 'bob'],
     ['Eve', eve.id],
@@ -128,7 +129,7 @@ browserTest('a group is made with whom one knows, and one reads who is not in it
     await sheet.getByRole('checkbox', { name: who }).waitFor();
     await sheet.getByRole('searchbox').press('Enter');
   }
-  await sheet.getByRole('button', { name: 'Group or channel' }).click();
+  await sheet.getByRole('button', { name: 'Continue' }).click();
   await sheet.getByRole('textbox', { name: 'Name' }).fill('Film club');
   await sheet.getByRole('textbox', { name: 'Name' }).press('Enter');
   await ann.page.getByRole('dialog', { name: '1 person wasn’t added' }).getByText('Eve').waitFor();
@@ -201,8 +202,10 @@ browserTest('a search for a username finds nobody else', async (fixture) => {
   await ann.page.getByRole('button', { name: 'New chat, group or channel' }).click();
   const sheet = ann.page.getByRole('dialog');
   await sheet.getByRole('searchbox').fill(username);
-  await sheet.getByRole('checkbox', { name: 'Bob' }).waitFor();
-  await until(1, () => sheet.getByRole('checkbox').count());
+  await sheet.getByRole('button', { name: 'Bob' }).waitFor();
+  await until(1, () => sheet.getByRole('listitem').count());
+  await sheet.getByRole('button', { name: 'Bob' }).click();
+  await ann.page.getByRole('region', { name: 'Bob' }).waitFor();
 });
 
 browserTest('somebody who writes and leaves can be kept out', async (fixture) => {

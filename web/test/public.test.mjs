@@ -32,6 +32,7 @@ browserTest('a stranger finds a public group, reads it and joins, but never sees
   const result = bob.page.getByRole('link', { name: /Orchid growers/ });
   await result.waitFor();
   await fixture.screenshot(bob, 'public-new-chat');
+  await bob.page.getByRole('dialog').getByRole('searchbox').clear();
   await bob.page.getByRole('dialog').getByRole('button', { name: 'Public chats' }).click();
   await bob.page.getByRole('list', { name: 'Public chats' }).getByRole('link').first().waitFor();
   await fixture.screenshot(bob, 'public-chats');

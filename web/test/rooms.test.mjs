@@ -15,7 +15,7 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   const accessible = async () => assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
   const newRoom = async () => {
     await ann.chats.locator('header').getByRole('button').last().click();
-    await presses(ann, 'Room');
+    await ann.page.getByRole('button', { name: 'New room' }).click();
   };
   await ann.context.addInitScript({ path: axe });
   await ann.page.reload();

@@ -41,6 +41,7 @@ import './call-screens.test.mjs';
 import './cards.test.mjs';
 import './chats.test.mjs';
 import './folders.test.mjs';
+import './navigation.test.mjs';
 import './groups.test.mjs';
 import './public.test.mjs';
 import './roles.test.mjs';

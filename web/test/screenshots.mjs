@@ -778,8 +778,9 @@ const screens = ({
       '#/',
       async (page) => {
         await page.locator('.side > .bar .icon:has(.i-write)').click();
+        await page.locator('dialog [data-item]').first().click();
         for (const i of [0, 1, 2]) await page.locator('dialog label:has([data-item])').nth(i).click();
-        await page.locator('dialog .form-actions .button').first().click();
+        await page.locator('dialog .form-actions .button').last().click();
       },
     ],
     nearby: ['#/nearby', shown],
@@ -1115,7 +1116,7 @@ const ofModels = (ann) => {
 /** show opens the client, signed in if `user` is set, and takes a screenshot of each screen. */
 async function show(view, user, screens, at = shared.server) {
   const context = await shared.browser.newContext({
-    locale: 'en',
+    locale: 'en-GB',
     reducedMotion: 'reduce',
     permissions: ['microphone', 'notifications', 'geolocation'],
     geolocation,

@@ -2,7 +2,7 @@
 
 import { KithError, type Problem } from '@kith/sdk';
 import { codeExpired, codeSignedOut, createCore, reasonExpired } from '@kith/sdk/core';
-import { language, t } from '../i18n/index.ts';
+import { language, t, locale } from '../i18n/index.ts';
 import { pins } from '../store/encrypted.ts';
 import { autosave, save } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
@@ -31,7 +31,7 @@ const errorTexts: Record<string, () => Promise<{ default: Record<string, string>
 
 /** formatParam shows RFC 3339 times in the user's time zone, and other values unchanged. */
 const formatParam = (value = '') =>
-  /^\d{4}-.*Z$/.test(value) && Date.parse(value) ? new Date(value).toLocaleString(language.value) : value;
+  /^\d{4}-.*Z$/.test(value) && Date.parse(value) ? new Date(value).toLocaleString(locale()) : value;
 
 /** toApiError translates a server error by its reason. Without a translation, it uses the server's English message. */
 export async function toApiError({ code = '', reason = '', detail = '', params }: Problem): Promise<KithError> {

@@ -15,13 +15,15 @@ import { hasDirectory, searchDirectory } from '../store/directory.ts';
 import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
 
 interface PickerProps {
-  chosen: Signal<readonly string[]>;
+  chosen?: Signal<readonly string[]>; // The selection. Set either this or `open`.
+  open?: (id: string) => void; // Called at once for the user that is clicked.
   sought: Signal<string>;
   hint: string;
   done: () => void;
   without?: readonly string[];
   among?: readonly string[];
   max?: number;
+  firstRows?: ComponentChildren; // Listed before the users.
   otherRows?: ComponentChildren[]; // Listed after the users.
   children?: ComponentChildren;
 }
@@ -64,7 +66,9 @@ export const peoplePickerSheet =
 
 /** PeoplePicker is a searchable user list. If `children` is set, it replaces the list. */
 export function PeoplePicker(props: PickerProps) {
-  const { chosen, sought, hint, done, without = [], among, max = Infinity, otherRows, children } = props;
+  const noSelection = useSignal<readonly string[]>([]);
+  const { chosen = noSelection, open, sought, hint, done, without = [], among, max = Infinity } = props;
+  const { firstRows, otherRows, children } = props;
   useEffect(() => void loadAcquaintances(), []);
   const found = useFound(among ? '' : sought.value);
   const members = useDirectory(among ? undefined : sought.value.trim());
@@ -83,6 +87,7 @@ export function PeoplePicker(props: PickerProps) {
     e.preventDefault();
     if (children || (!words.length && chosen.value.length)) return done();
     if (!words.length || !shown[0]) return;
+    if (open) return open(shown[0]);
     toggle(shown[0]);
     sought.value = '';
   };
@@ -125,9 +130,18 @@ export function PeoplePicker(props: PickerProps) {
       )}
       {children || (
         <ul class="rows people scroll" aria-label={t.people} {...rovingTabIndex}>
-          {shown.map((id) => (
-            <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
-          ))}
+          {firstRows}
+          {shown.map((id) =>
+            open ? (
+              <li key={id}>
+                <button class="wide" data-item tabIndex={-1} onClick={() => open(id)}>
+                  <PersonLabel id={id} />
+                </button>
+              </li>
+            ) : (
+              <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+            ),
+          )}
           {otherRows}
           {!shown.length && !otherRows?.length && (
             <li class="soft">{[words.length > 0 && t.nobodyFound, !among && howToFind].filter(Boolean).join(' ')}</li>
@@ -138,16 +152,24 @@ export function PeoplePicker(props: PickerProps) {
   );
 }
 
-function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
+function PersonLabel({ id }: { id: string }) {
   const p = person(id);
+  return (
+    <>
+      <PersonAvatar id={id} size={36} presence />
+      <span class="grow truncate">
+        <b dir="auto">{nameOf(p)}</b>
+        {p.username && <span class="small soft"> @{p.username}</span>}
+      </span>
+    </>
+  );
+}
+
+function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
   return (
     <li>
       <label>
-        <PersonAvatar id={id} size={36} presence />
-        <span class="grow truncate">
-          <b dir="auto">{nameOf(p)}</b>
-          {p.username && <span class="small soft"> @{p.username}</span>}
-        </span>
+        <PersonLabel id={id} />
         <input type="checkbox" class="sr" data-item tabIndex={-1} checked={on} onChange={() => toggle(id)} />
         <i class="tick many">{on && <Icon name="check" small />}</i>
       </label>

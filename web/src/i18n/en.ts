@@ -1,5 +1,6 @@
 // English strings that several screens share. They define the type that every translation must match.
 
+import { appName } from '../store/branding.ts';
 import { plural } from './plural.ts';
 
 const names = (list: string[]) => (list.length < 3 ? list.join(' and ') : `${list.slice(0, 2).join(', ')} and others`);
@@ -10,6 +11,7 @@ export const en = {
   tribes: 'Tribes',
   people: 'People',
   ask: 'Ask',
+  highlights: 'Highlights and reminders',
   nearby: 'Nearby',
   shownNearby: 'you’re visible',
   staff: 'Staff',
@@ -269,7 +271,7 @@ export const en = {
       link: true,
     },
     replaced: {
-      title: 'Kith is open elsewhere',
+      title: `${appName} is open elsewhere`,
       description: 'This window was disconnected because too many are open.',
       link: false,
     },
@@ -379,6 +381,11 @@ export const en = {
   forgetHereDescription: 'Your chats will be downloaded again. Post drafts will be lost.',
   colours: 'Theme',
   themes: { system: 'System default', light: 'Light', dark: 'Dark' },
+  textSize: 'Message text size',
+  textSizes: { small: 'Small', normal: 'Normal', large: 'Large', largest: 'Extra large' },
+  density: 'Layout',
+  densities: { comfortable: 'Comfortable', compact: 'Compact' },
+  sendKey: 'Send with',
   shortcuts: {
     search: 'Search',
     nextChat: 'Next or previous chat',
@@ -412,13 +419,16 @@ export const en = {
   howToFindPeople: 'To find someone new, enter their exact username, or send them your invite link.',
   searchDirectory: 'Search by name or exact username, or send your invite link.',
   without: (name: string) => `Remove ${name}`,
-  writeTo: (name: string) => `Message ${name}`,
-  room: 'Room',
-  groupOrChannel: 'Group or channel',
   group: 'Group',
-  channel: 'Channel',
   groupDescription: 'Members can send messages and see each other.',
   channelDescription: 'Only admins can post. Subscribers can’t see each other.',
+  roomSummary: 'A live chat for anyone with the link. Messages aren’t saved.',
+  tribeSummary: 'A community with its own posts, events and groups.',
+  pageSummary: 'Your own posts, for people who follow you.',
+  createMenu: 'Create new',
+  newRoom: 'New room',
+  newTribe: 'New tribe',
+  yourPage: 'Your page',
   newGroup: 'New group',
   newChannel: 'New channel',
   name: 'Name',

@@ -5,6 +5,7 @@ import { signal } from '@preact/signals';
 import { serverNow } from '../store/time.ts';
 import type { Text } from './en.ts';
 import { loadStrings, stringsOf } from './strings.ts';
+import { dateTimeFormat, formatDecimal, formatQuantity, localeFor } from './locale.ts';
 
 export const languages = { en: 'English', ru: 'Русский', zh: '中文' };
 export type Language = keyof typeof languages;
@@ -41,6 +42,9 @@ export function preferredLanguage(): Language {
   return [chosen, ...navigator.languages.map((l) => l.split('-')[0]!)].find(known) ?? 'en';
 }
 
+/** locale returns the locale for Intl's date and time formats. See locale.ts. */
+export const locale = () => localeFor(language.value);
+
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 /**
@@ -50,14 +54,14 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 export function cachedFormatter(at: number, name: string, options: Intl.DateTimeFormatOptions): string {
   const key = language.value + name;
   let f = formats.get(key);
-  if (!f) formats.set(key, (f = new Intl.DateTimeFormat(language.value === 'en' ? 'en-GB' : language.value, options)));
+  if (!f) formats.set(key, (f = dateTimeFormat(locale(), options)));
   return f.format(at);
 }
 
 const day = (at: number) => new Date(at).setHours(0, 0, 0, 0);
 export const sameDay = (a: number, b: number) => day(a) === day(b);
 
-/** formatTime returns the time of day, such as "14:05". */
+/** formatTime returns the time of day, such as "14:05" or "2:05 PM". */
 export const formatTime = (at: number) => cachedFormatter(at, 'clock', { hour: '2-digit', minute: '2-digit' });
 
 /** formatDate returns "Today", "Yesterday" or a long date. The current year is omitted. */
@@ -101,11 +105,15 @@ export function formatFutureTime(at: number): string {
 /** formatRelative formats a delay in hours or days, such as "in 3 days". */
 export function formatRelative(seconds: number): string {
   const hours = Math.round(seconds / 3600);
-  return new Intl.RelativeTimeFormat(language.value, { numeric: 'always' }).format(
+  return new Intl.RelativeTimeFormat(locale(), { numeric: 'always' }).format(
     hours < 24 ? hours : Math.round(hours / 24),
     hours < 24 ? 'hour' : 'day',
   );
 }
+
+/** formatUnit returns a label such as "3 hours". */
+export const formatUnit = (n: number, unit: string, options: Intl.NumberFormatOptions = { unitDisplay: 'long' }) =>
+  formatQuantity(n, language.value, { style: 'unit', unit, ...options });
 
 /** formatDuration formats whole seconds in the largest exact unit, such as "7 days" or "1 year". */
 export function formatDuration(seconds: number): string {
@@ -117,12 +125,11 @@ export function formatDuration(seconds: number): string {
     ['second', 1],
   ] as const;
   const [unit, length] = units.find(([, s]) => seconds % s === 0)!;
-  return new Intl.NumberFormat(language.value, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / length);
+  return formatUnit(seconds / length, unit);
 }
 
 /** formatMonths returns a label such as "6 months". */
-export const formatMonths = (n: number) =>
-  new Intl.NumberFormat(language.value, { style: 'unit', unit: 'month', unitDisplay: 'long' }).format(n);
+export const formatMonths = (n: number) => formatUnit(n, 'month');
 
 /** formatDateTime returns a label such as "Yesterday, 14:05". */
 export const formatDateTime = (at: number) => `${formatDate(at)}, ${formatTime(at)}`;
@@ -138,8 +145,8 @@ export const formatList = (names: string[], type: Intl.ListFormatType = 'conjunc
 export function formatBytes(n: number): string {
   const unit = n < 2 ** 20 ? 0 : n < 2 ** 30 ? 1 : 2;
   const many = n && Math.max(n / 1024 ** (unit + 1), 0.1);
-  return `${many.toLocaleString(language.value, { maximumFractionDigits: many < 10 ? 1 : 0 })} ${t.byteUnits[unit]}`;
+  return `${formatDecimal(many, { maximumFractionDigits: many < 10 ? 1 : 0 })} ${t.byteUnits[unit]}`;
 }
 
 /** formatNumber formats a number with localized thousands separators. */
-export const formatNumber = (n: number) => n.toLocaleString(language.value);
+export const formatNumber = (n: number) => formatDecimal(n);

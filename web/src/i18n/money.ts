@@ -2,6 +2,7 @@
 
 import type { LabeledPrice } from '@kith/sdk/types';
 import { language } from './index.ts';
+import { formatQuantity } from './locale.ts';
 
 // Intl's own numbers of decimals follow local custom, and differ from ISO 4217 for currencies such as RSD.
 const noDecimals = /BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|VND|VUV|XAF|XOF|XPF/i;
@@ -10,7 +11,7 @@ const threeDecimals = /BHD|IQD|JOD|KWD|LYD|OMR|TND/i;
 /** formatMoney formats minor units in the current language: 1999 USD is "$19.99". */
 export function formatMoney(amount: number, currency: string): string {
   const decimals = noDecimals.test(currency) ? 0 : threeDecimals.test(currency) ? 3 : 2;
-  return (amount / 10 ** decimals).toLocaleString(language.value, {
+  return formatQuantity(amount / 10 ** decimals, language.value, {
     style: 'currency',
     currency,
     minimumFractionDigits: decimals,

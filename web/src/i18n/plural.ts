@@ -1,7 +1,9 @@
+import { formatDecimal } from './locale.ts';
+
 /** plural returns a function that picks the CLDR plural form for a count and replaces "#" with the count. */
 export function plural(language: string, forms: Partial<Record<Intl.LDMLPluralRule, string>> & { other: string }) {
   const rules = new Intl.PluralRules(language);
-  return (n: number) => (forms[rules.select(n)] ?? forms.other).replace('#', n.toLocaleString(language));
+  return (n: number) => (forms[rules.select(n)] ?? forms.other).replace('#', formatDecimal(n));
 }
 
 /** russian builds a plural from the three Russian forms: 1 чат, 2 чата, 5 чатов. */

@@ -1,5 +1,6 @@
 // Russian strings that several screens share.
 
+import { appName } from '../store/branding.ts';
 import type { Text } from './en.ts';
 import { russian as forms } from './plural.ts';
 
@@ -11,6 +12,7 @@ export const ru: Text = {
   tribes: 'Племена',
   people: 'Люди',
   ask: 'Спросить',
+  highlights: 'Главное и напоминания',
   nearby: 'Рядом',
   shownNearby: 'вас видно',
   staff: 'Команда',
@@ -248,7 +250,7 @@ export const ru: Text = {
     },
     invalid: { title: 'Ссылка недействительна', description: 'Запросите новую ссылку для входа.', link: true },
     replaced: {
-      title: 'Kith открыт в другом месте',
+      title: `${appName} открыт в другом месте`,
       description: 'Открыто слишком много окон, поэтому это окно отключено.',
       link: false,
     },
@@ -355,6 +357,11 @@ export const ru: Text = {
   forgetHereDescription: 'Чаты снова загрузятся с сервера. Черновики записей пропадут.',
   colours: 'Тема',
   themes: { system: 'Системная', light: 'Светлая', dark: 'Тёмная' },
+  textSize: 'Размер текста сообщений',
+  textSizes: { small: 'Мелкий', normal: 'Обычный', large: 'Крупный', largest: 'Очень крупный' },
+  density: 'Вид',
+  densities: { comfortable: 'Обычный', compact: 'Компактный' },
+  sendKey: 'Клавиша отправки',
   shortcuts: {
     search: 'Поиск',
     nextChat: 'Следующий или предыдущий чат',
@@ -385,13 +392,16 @@ export const ru: Text = {
     'Чтобы найти нового собеседника, введите его точное имя пользователя или отправьте ему свою ссылку-приглашение.',
   searchDirectory: 'Ищите по имени или точному имени пользователя либо отправьте свою ссылку-приглашение.',
   without: (name) => `Убрать: ${name}`,
-  writeTo: (name) => `Написать: ${name}`,
-  room: 'Комната',
-  groupOrChannel: 'Группа или канал',
   group: 'Группа',
-  channel: 'Канал',
   groupDescription: 'Участники могут писать и видят друг друга.',
   channelDescription: 'Пишут только администраторы. Подписчики не видят друг друга.',
+  roomSummary: 'Живой чат для всех, у кого есть ссылка. Сообщения не сохраняются.',
+  tribeSummary: 'Сообщество со своими записями, мероприятиями и группами.',
+  pageSummary: 'Ваши записи для ваших подписчиков.',
+  createMenu: 'Что создать',
+  newRoom: 'Новая комната',
+  newTribe: 'Новое племя',
+  yourPage: 'Ваша страница',
   newGroup: 'Новая группа',
   newChannel: 'Новый канал',
   name: 'Название',

@@ -1,5 +1,6 @@
 // Simplified Chinese strings that several screens share.
 
+import { appName } from '../store/branding.ts';
 import type { Text } from './en.ts';
 import { chinese as count } from './plural.ts';
 
@@ -11,6 +12,7 @@ export const zh: Text = {
   tribes: '部落',
   people: '联系人',
   ask: '提问',
+  highlights: '未读摘要和提醒',
   nearby: '附近',
   shownNearby: '他人可见',
   staff: '工作台',
@@ -235,7 +237,7 @@ export const zh: Text = {
     },
     expired: { title: '请重新登录', description: '登录已过期，请重新登录后继续。', link: true },
     invalid: { title: '此链接无效', description: '请重新获取登录链接。', link: true },
-    replaced: { title: 'Kith 已在别处打开', description: '打开的窗口过多，此窗口已断开连接。', link: false },
+    replaced: { title: `${appName} 已在别处打开`, description: '打开的窗口过多，此窗口已断开连接。', link: false },
     exposed: {
       title: '连接不安全',
       description: '消息可能被他人截获，请改用 https:// 地址访问。',
@@ -331,6 +333,11 @@ export const zh: Text = {
   forgetHereDescription: '聊天会从服务器重新加载。帖子草稿会丢失。',
   colours: '主题',
   themes: { system: '跟随系统', light: '浅色', dark: '深色' },
+  textSize: '消息字号',
+  textSizes: { small: '小', normal: '标准', large: '大', largest: '特大' },
+  density: '布局',
+  densities: { comfortable: '宽松', compact: '紧凑' },
+  sendKey: '发送键',
   shortcuts: {
     search: '搜索',
     nextChat: '下一个、上一个聊天',
@@ -360,13 +367,16 @@ export const zh: Text = {
   howToFindPeople: '要查找新联系人，请输入对方完整的用户名，或把你的邀请链接发给对方。',
   searchDirectory: '按姓名或完整的用户名搜索，或发送你的邀请链接。',
   without: (name) => `移除${name}`,
-  writeTo: (name) => `给${name}发消息`,
-  room: '聊天室',
-  groupOrChannel: '群组或频道',
   group: '群组',
-  channel: '频道',
   groupDescription: '人人都可以发言，也能看到其他成员。',
   channelDescription: '仅管理员可发布，订阅者互不可见。',
+  roomSummary: '凭链接即可加入的实时聊天，消息不会保存。',
+  tribeSummary: '拥有自己的帖子、活动和群组的社区。',
+  pageSummary: '向关注你的人发布帖子。',
+  createMenu: '新建',
+  newRoom: '新建聊天室',
+  newTribe: '新建部落',
+  yourPage: '你的主页',
   newGroup: '新建群组',
   newChannel: '新建频道',
   name: '名称',

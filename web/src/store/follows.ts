@@ -5,11 +5,15 @@ import type { PendingFollower } from '@kith/sdk/types';
 import { openSoon } from './directs.ts';
 import type { Dialog } from './dialog.ts';
 import { fetchAllPages, userResource } from './resource.ts';
-import { dialogs } from './state.ts';
+import { dialogs, me } from './state.ts';
+import { offers } from './features.ts';
 
 /** pageOf returns a user's page, or undefined if the current user does not follow it. */
 export const pageOf = (user: string): Dialog | undefined =>
   [...dialogs.value.values()].find((d) => d.info?.page_of === user);
+
+/** hasOwnPage reports whether the user has a page or can create one. */
+export const hasOwnPage = () => offers('followers') || Boolean(pageOf(me.value));
 
 /** openOwnPage opens the user's own page, creating it if needed. */
 export const openOwnPage = () => openSoon(call('Pages.Open', {}));

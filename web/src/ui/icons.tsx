@@ -1,5 +1,7 @@
 // Kith's icon set, drawn on a 24 × 24 grid with a stroke width of 1.7.
 
+import { appName, customIcon } from '../store/branding.ts';
+
 const lines = {
   ask: 'M11 4.5c.8 4.6 2.9 6.7 7.5 7.5-4.6.8-6.7 2.9-7.5 7.5-.8-4.6-2.9-6.7-7.5-7.5 4.6-.8 6.7-2.9 7.5-7.5zM19 3.5v4M17 5.5h4',
   at: 'M15.5 12a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0zm0-3.5V13a2.5 2.5 0 0 0 5 0v-1a8.5 8.5 0 1 0-3.4 6.8',
@@ -100,8 +102,10 @@ export const Icon = ({ name, small }: { name: IconName; small?: boolean }) => (
   </svg>
 );
 
-export const Logo = () => (
-  <svg class="logo" viewBox="0 0 100 100" role="img" aria-label="Kith">
+export const Logo = () => (customIcon ? <img class="logo" src={customIcon} alt={appName} /> : <KithLogo />);
+
+const KithLogo = () => (
+  <svg class="logo" viewBox="0 0 100 100" role="img" aria-label={appName}>
     <path
       fill="currentColor"
       d="M41.3 5Q50 0 58.7 5L84.6 20Q93.3 25 93.3 35L93.3 65Q93.3 75 84.6 80L58.7 95Q50 100 41.3 95L15.4 80Q6.7 75 6.7 65L6.7 35Q6.7 25 15.4 20Z"

@@ -18,6 +18,9 @@ import {
 import { pushEnabled } from '../../messaging/push/entry.ts';
 import { soundEnabled } from '../../messaging/push/preferences.ts';
 import { strings } from '../../messaging/push/strings.ts';
+import { appName } from '../../store/branding.ts';
+import { hasTribesTab, offers, type Feature } from '../../store/features.ts';
+import { chats } from '../../store/state.ts';
 
 export function Notifications() {
   const settings = push.value && (push.value.settings ?? {});
@@ -40,7 +43,6 @@ export function Notifications() {
           </Rows>
           <h2>{strings.ofWhat}</h2>
           <Types settings={settings} />
-          <h2>{t.people}</h2>
           <PeopleSwitches settings={settings} />
           <h2>{t.serviceChat}</h2>
           <Rows>
@@ -101,13 +103,18 @@ function BrowserSwitches() {
 
 const types = ['DIRECT', 'GROUP', 'CHANNEL', 'TRIBE', 'PAGE', 'THREAD'] as const satisfies ConversationType[];
 
+function isTypeOffered(type: ConversationType): boolean {
+  if (type === 'TRIBE') return hasTribesTab.value;
+  return type !== 'PAGE' || offers('followers') || chats.value.some((d) => d.info?.page_of);
+}
+
 function Types({ settings: { muted_types: muted = [], mute_mentions } }: { settings: PushSettings }) {
   const turn = (type: ConversationType, on: boolean) =>
     changePushSettings({ muted_types: [...muted.filter((other) => other !== type), ...(on ? [] : [type])] });
   return (
     <>
       <Rows>
-        {types.map((type) => (
+        {types.filter(isTypeOffered).map((type) => (
           <Switch key={type} name={strings.types[type]} on={!muted.includes(type)} set={(on) => turn(type, on)} />
         ))}
         <Switch
@@ -122,28 +129,35 @@ function Types({ settings: { muted_types: muted = [], mute_mentions } }: { setti
   );
 }
 
-/** The kinds of notices that each switch controls. */
-const peopleKinds: Record<keyof typeof strings.people, PersonNoticeKind[]> = {
-  requests: ['FRIEND_REQUEST'],
-  friends: ['FRIEND_ACCEPTED', 'NEW_FRIEND'],
-  followers: ['NEW_FOLLOWER', 'FOLLOW_REQUEST'],
-  contacts: ['CONTACT_JOINED'],
-};
+/** The switches for notices about people: the feature that each needs, and the kinds of notices that it controls. */
+const peopleSwitches: { key: keyof typeof strings.people; feature: Feature; kinds: PersonNoticeKind[] }[] = [
+  { key: 'requests', feature: 'friends', kinds: ['FRIEND_REQUEST'] },
+  { key: 'friends', feature: 'friends', kinds: ['FRIEND_ACCEPTED', 'NEW_FRIEND'] },
+  { key: 'followers', feature: 'followers', kinds: ['NEW_FOLLOWER', 'FOLLOW_REQUEST'] },
+  { key: 'contacts', feature: 'phone_numbers', kinds: ['CONTACT_JOINED'] },
+];
 
-const PeopleSwitches = ({ settings: { muted_people: muted = [] } }: { settings: PushSettings }) => (
-  <Rows>
-    {Object.entries(peopleKinds).map(([key, kinds]) => (
-      <Switch
-        key={key}
-        name={strings.people[key as keyof typeof peopleKinds]}
-        on={kinds.some((kind) => !muted.includes(kind))}
-        set={(on) =>
-          changePushSettings({ muted_people: [...muted.filter((kind) => !kinds.includes(kind)), ...(on ? [] : kinds)] })
-        }
-      />
-    ))}
-  </Rows>
-);
+function PeopleSwitches({ settings: { muted_people: muted = [] } }: { settings: PushSettings }) {
+  const offered = peopleSwitches.filter(({ feature }) => offers(feature));
+  if (!offered.length) return null;
+  const turn = (kinds: PersonNoticeKind[], on: boolean) =>
+    changePushSettings({ muted_people: [...muted.filter((kind) => !kinds.includes(kind)), ...(on ? [] : kinds)] });
+  return (
+    <>
+      <h2>{t.people}</h2>
+      <Rows>
+        {offered.map(({ key, kinds }) => (
+          <Switch
+            key={key}
+            name={strings.people[key]}
+            on={kinds.some((kind) => !muted.includes(kind))}
+            set={(on) => turn(kinds, on)}
+          />
+        ))}
+      </Rows>
+    </>
+  );
+}
 
 /** Default quiet hours, in minutes after midnight. */
 const night = { quiet_from: 22 * 60, quiet_until: 7 * 60 };
@@ -199,7 +213,7 @@ export function NotificationPreview() {
         <div class="card">
           <Logo />
           <p class="grow">
-            <b>{preview === 'NOTHING' ? 'Kith' : strings.sampleSender}</b>
+            <b>{preview === 'NOTHING' ? appName : strings.sampleSender}</b>
             <span class="soft">
               {preview === 'NOTHING' || preview === 'SENDER' ? strings.newMessage : strings.sampleText}
             </span>

@@ -21,6 +21,7 @@ import { ruleSheet } from '../../users/people/rule.tsx';
 import {
   asksGender,
   contactActions,
+  isRuleOffered,
   ruleFor,
   visibilityActions,
   sharesReadReceipts,
@@ -34,6 +35,7 @@ import { FrequentSetting } from '../../messaging/search/frequent.tsx';
 import { PaymentDataSetting } from '../../billing/payments/saved.tsx';
 import { nameOf, person } from '../../store/state.ts';
 import { strings } from '../../users/people/strings.ts';
+import { offers } from '../../store/features.ts';
 
 export { ProfilePreview } from '../../users/people/profile-preview.tsx';
 export { ruleSheet };
@@ -60,12 +62,14 @@ export function Privacy() {
         {contactActions.filter(applies).map((act) => (
           <Rule key={act} act={act} />
         ))}
-        <LinkRow
-          name={strings.befriend}
-          hint=""
-          value={friendPolicy.value ? strings.ways[friendPolicyOf(friendPolicy.value)].name : ''}
-          open={friendPolicy.value && (() => openSheet(FriendPolicySheet))}
-        />
+        {offers('friends') && (
+          <LinkRow
+            name={strings.befriend}
+            hint=""
+            value={friendPolicy.value ? strings.ways[friendPolicyOf(friendPolicy.value)].name : ''}
+            open={friendPolicy.value && (() => openSheet(FriendPolicySheet))}
+          />
+        )}
         <LinkRow
           name={strings.blocked}
           hint={strings.blockedWhat}
@@ -111,6 +115,7 @@ export function Privacy() {
 
 /** applies reports whether the feature that a rule controls is enabled on this server. */
 function applies(act: RuleAction) {
+  if (!isRuleOffered(act)) return false;
   if (act === 'SEE_GENDER') return asksGender();
   if (act === 'FIND_BY_NAME') return ruleFor(act); // The server omits it if there is no member directory.
   if (act === 'SEE_LIVE') return ownShares.value.max_seconds;

@@ -4,9 +4,12 @@ import type { Format } from '../../components/text/format-commands.ts';
 import { formatKeys, isMac } from '../../components/text/text-tools.tsx';
 import { Sheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
+import { sendKey } from '../../ui/appearance.ts';
 import '../../components/shortcuts.css';
 
-const keys: Record<keyof typeof t.shortcuts, string[][]> = {
+type Shortcut = keyof typeof t.shortcuts;
+
+const keys = (): Record<Shortcut, string[][]> => ({
   search: [[isMac ? '⌘' : 'Ctrl', 'K']],
   nextChat: [
     [isMac ? '⌥' : 'Alt', '↓'],
@@ -17,17 +20,17 @@ const keys: Record<keyof typeof t.shortcuts, string[][]> = {
   aside: [['←'], ['→']],
   menu: [['Enter']],
   edit: [['↑']],
-  send: [['Enter']],
-  line: [['Shift', 'Enter']],
+  send: sendKey.value === 'enter' ? [['Enter']] : [[isMac ? '⌘' : 'Ctrl', 'Enter']],
+  line: sendKey.value === 'enter' ? [['Shift', 'Enter']] : [['Enter']],
   help: [[isMac ? '⌘' : 'Ctrl', '/']],
-};
+});
 
 export const Shortcuts = () => (
   <ul class="card rows shortcuts" tabIndex={0}>
-    {(Object.keys(keys) as (keyof typeof keys)[]).map((what) => (
+    {Object.entries(keys()).map(([what, combinations]) => (
       <li key={what}>
-        <span class="grow">{t.shortcuts[what]}</span>
-        {keys[what].map((one) => (
+        <span class="grow">{t.shortcuts[what as Shortcut]}</span>
+        {combinations.map((one) => (
           <span key={one.join()}>
             {one.map((k) => (
               <kbd key={k}>{k}</kbd>

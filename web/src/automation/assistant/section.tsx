@@ -37,7 +37,7 @@ export function AskSection() {
                     <b class="name truncate">{strings.overview}</b>
                   </span>
                   <span>
-                    <span class="subtitle truncate">{strings.overviewDescription}</span>
+                    <span class="subtitle truncate">{t.highlights}</span>
                   </span>
                 </span>
               </a>
@@ -60,12 +60,10 @@ export function AskSection() {
       ) : (
         <section class="main-pane" aria-label={strings.overview}>
           <header class="bar">
-            {(listed || who) && (
-              <a class="icon up" href={toAsk()} aria-label={t.back}>
-                <Icon name="back" />
-              </a>
-            )}
-            <h1 class="headline">{listed ? strings.overview : t.ask}</h1>
+            <a class="icon up" href={listed ? toAsk() : '#/'} aria-label={t.back}>
+              <Icon name="back" />
+            </a>
+            <h1 class="headline">{listed ? strings.overview : t.highlights}</h1>
           </header>
           <div class="scroll">
             <Overview />

@@ -30,7 +30,7 @@ import { UserBadge } from '../../ui/badge.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { truncate } from '../../components/text/preview.ts';
-import { navigate, route, toChat } from '../../route.ts';
+import { navigate, route, toAsk, toChat } from '../../route.ts';
 import { showsResults, endSearch, filtered, filters, searching, searchText } from '../../store/search.ts';
 import { formatShortTime, formatNumber, t } from '../../i18n/index.ts';
 import { hasAll, wordsOf } from '../../i18n/search.ts';
@@ -38,6 +38,8 @@ import { chatMenu } from './menu.ts';
 import { titleOf } from '../../store/titles.ts';
 import { wasRead, Ticks } from '../../components/read-status.tsx';
 import { typingIn } from './typing.ts';
+import { assistants } from '../../store/assistants.ts';
+import { hasAskTab } from '../../store/features.ts';
 
 const kinds = {
   all: () => true,
@@ -82,6 +84,7 @@ export function Chats() {
           </button>
         )}
         <h1 class="grow">{t[place]}</h1>
+        {!hasAskTab.value && <AskLink />}
         <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
           <Icon name="folder" />
         </button>
@@ -162,6 +165,17 @@ export function Chats() {
         <Lazy load={() => import('../../messaging/push/offer.tsx')} name="NotificationOffer" quiet />
       )}
     </section>
+  );
+}
+
+/** AskLink replaces the Ask tab. Without an assistant, that section has only highlights and reminders. */
+function AskLink() {
+  const hasAssistant = assistants().length > 0;
+  const name = hasAssistant ? t.ask : t.highlights;
+  return (
+    <a class="icon" href={toAsk()} aria-label={name} title={name}>
+      <Icon name={hasAssistant ? 'ask' : 'clock'} />
+    </a>
   );
 }
 
@@ -251,11 +265,8 @@ function SearchField({ first }: { first?: Dialog }) {
   );
 }
 
-/** openNewChat opens the "New chat" sheet, at the form for a new group if `group` is set. */
-export async function openNewChat(group = false) {
-  const { NewChat } = await import('../groups/new.tsx');
-  openSheet(() => <NewChat group={group} />);
-}
+/** openNewChat opens the "New chat" sheet. */
+export const openNewChat = async () => openSheet((await import('../groups/new.tsx')).NewChat);
 
 function EmptyList({ some }: { some: boolean }) {
   if (!some)

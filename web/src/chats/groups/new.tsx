@@ -1,6 +1,6 @@
-// The "New chat" flow. The user selects people, then opens a direct chat or creates a group or channel.
+// The "New chat" sheet, which opens a direct chat, and the Create menu with the steps for a group or channel.
 
-import { useSignal, type Signal } from '@preact/signals';
+import { useSignal } from '@preact/signals';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { isSpambot, SpambotRow } from '../../components/spambot.tsx';
 import { openDirect, openSoon } from '../../store/directs.ts';
@@ -12,54 +12,58 @@ import { PublicChatRow, usePublicSuggestions } from '../public/search.tsx';
 import { strings as ofPublic } from '../public/strings.ts';
 import { navigate, toChat } from '../../route.ts';
 import { enqueue } from '../../store/outbox.ts';
-import { nameOf, person } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { commonGroups, invite } from '../../store/acquaintances.ts';
 import { showInviteResult } from './invite.tsx';
 import { parseGroupLink } from '../../components/join-link.tsx';
 import { PeoplePicker } from '../../components/people-picker.tsx';
 import { usePhotoField } from './photo-field.tsx';
+import { ActionRow } from '../../components/action-row.tsx';
+import { hasOwnPage, openOwnPage } from '../../store/follows.ts';
+import { rovingTabIndex } from '../../ui/keyboard.ts';
+import { strings } from './strings.ts';
+import { offers } from '../../store/features.ts';
 
-/** NewChat starts with the people picker, or with the form for a new group if `group` is set. */
-export function NewChat({ group = false }) {
-  const chosen = useSignal<readonly string[]>([]);
-  const named = useSignal(group);
-  const back = () => {
-    named.value = false;
-  };
-  return named.value ? (
-    <Name chosen={chosen.value} back={back} />
-  ) : (
-    <People
-      chosen={chosen}
-      next={() => {
-        named.value = true;
-      }}
-    />
-  );
-}
+/** afterClosing returns a handler that closes the sheet and then acts. */
+const afterClosing = (act: () => unknown) => () => {
+  closeSheet();
+  act();
+};
 
-function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () => void }) {
+export function NewChat() {
   const query = useSignal('');
   const link = parseGroupLink(query.value);
-  const { chats } = usePublicSuggestions(link || chosen.value.length ? '' : query.value);
+  const { chats } = usePublicSuggestions(link ? '' : query.value);
   const publicRows = chats.map((chat) => <PublicChatRow key={chat.conversation_id} chat={chat} />);
   if (isSpambot(query.value)) publicRows.unshift(<SpambotRow key="spambot" />);
-  const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
-  const leave = (act: () => void) => () => {
+  const follow = afterClosing(() => navigate(link!));
+  const write = (id: string) => {
     closeSheet();
-    act();
+    void openDirect(id, commonGroups(id)[0]?.conversation_id);
   };
-  const follow = leave(() => navigate(link!));
-  const write = leave(() => void openDirect(only!, commonGroups(only!)[0]?.conversation_id));
+  const actions = (
+    <>
+      <CreateRows />
+      <ActionRow
+        roving
+        icon="bookmark"
+        name={t.savedMessages}
+        act={afterClosing(() => openSoon(call('SavedMessages.Open', {})))}
+      />
+      {offers('public_chats') && (
+        <ActionRow roving icon="globe" name={ofPublic.title} act={afterClosing(() => navigate('#/public'))} />
+      )}
+    </>
+  );
   return (
     <Sheet title={t.newChatTitle}>
       <PeoplePicker
-        chosen={chosen}
+        open={write}
         sought={query}
         hint={t.nameOrLink}
+        firstRows={!query.value.trim() && actions}
         otherRows={publicRows}
-        done={link ? follow : only ? write : next}
+        done={follow}
       >
         {link && (
           <p class="pad">
@@ -70,42 +74,70 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
           </p>
         )}
       </PeoplePicker>
+    </Sheet>
+  );
+}
+
+/** CreateMenu is like NewChat without the people. */
+export const CreateMenu = () => (
+  <Sheet title={t.createMenu}>
+    <ul class="rows people scroll" {...rovingTabIndex}>
+      <CreateRows />
+    </ul>
+  </Sheet>
+);
+
+export const openNewGroup = () => openSheet(() => <NewGroup channel={false} />);
+const openNewChannel = () => openSheet(() => <NewGroup channel />);
+const openNewRoom = async () => openSheet((await import('../rooms/new.tsx')).NewRoom);
+const openNewTribe = async () => (await import('../../community/tribes/form.tsx')).createTribe();
+
+/** CreateRows lists everything that the user can create, with a line about each. */
+const CreateRows = () => (
+  <>
+    <ActionRow roving icon="people" name={t.newGroup} hint={t.groupDescription} act={openNewGroup} />
+    <ActionRow roving icon="megaphone" name={t.newChannel} hint={t.channelDescription} act={openNewChannel} />
+    {offers('rooms') && <ActionRow roving icon="chats" name={t.newRoom} hint={t.roomSummary} act={openNewRoom} />}
+    {offers('tribes') && <ActionRow roving icon="tribes" name={t.newTribe} hint={t.tribeSummary} act={openNewTribe} />}
+    {hasOwnPage() && (
+      <ActionRow roving icon="write" name={t.yourPage} hint={t.pageSummary} act={afterClosing(openOwnPage)} />
+    )}
+  </>
+);
+
+/** NewGroup asks for the first members of a group or channel, who are optional, and then for its name. */
+function NewGroup({ channel }: { channel: boolean }) {
+  const chosen = useSignal<readonly string[]>([]);
+  const query = useSignal('');
+  const naming = useSignal(false);
+  const next = () => {
+    naming.value = true;
+  };
+  const back = () => {
+    naming.value = false;
+  };
+  if (naming.value) return <Name channel={channel} chosen={chosen.value} back={back} />;
+  return (
+    <Sheet title={channel ? strings.addSubscribers : strings.addMembers}>
+      <PeoplePicker chosen={chosen} sought={query} hint={t.nameOrUsername} done={next} />
       <footer class="form-actions">
-        {!chosen.value.length && (
-          <button class="button" onClick={leave(() => navigate('#/public'))}>
-            {ofPublic.title}
-          </button>
-        )}
-        {!chosen.value.length && (
-          <button class="button" onClick={leave(() => void openSoon(call('SavedMessages.Open', {})))}>
-            {t.savedMessages}
-          </button>
-        )}
-        {!chosen.value.length && (
-          <button class="button" onClick={async () => openSheet((await import('../rooms/new.tsx')).NewRoom)}>
-            {t.room}
-          </button>
-        )}
-        <button class={`button${chosen.value.length > 1 ? ' main' : ''}`} onClick={next}>
-          {t.groupOrChannel}
+        <button class="button" onClick={() => openSheet(NewChat)}>
+          {t.back}
         </button>
-        {only && (
-          <button class="button main" onClick={write}>
-            <span class="truncate">{t.writeTo(nameOf(person(only)))}</span>
-          </button>
-        )}
+        <button class="button main" onClick={next}>
+          {t.continue}
+        </button>
       </footer>
     </Sheet>
   );
 }
 
-function Name({ chosen, back }: { chosen: readonly string[]; back: () => void }) {
+function Name({ channel, chosen, back }: { channel: boolean; chosen: readonly string[]; back: () => void }) {
   const name = useSignal('');
-  const channel = useSignal(false);
   const open = useSignal(false);
   const wantsEncryption = useSignal(false);
-  const canEncrypt = !channel.value && deviceState.value !== 'unavailable';
-  const encrypted = wantsEncryption.value && !channel.value;
+  const canEncrypt = !channel && deviceState.value !== 'unavailable';
+  const encrypted = wantsEncryption.value;
   const joinable = open.value && !encrypted;
   const busy = useSignal(false);
   const refused = useSignal('');
@@ -116,7 +148,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
     busy.value = true;
     try {
       const made = { name: name.value.trim() };
-      const { conversation_id = 0 } = channel.value
+      const { conversation_id = 0 } = channel
         ? await enqueue('Channels.Create', { ...made, public: open.value })
         : await enqueue('Groups.Create', { ...made, encrypted, join_rule: joinable ? 'OPEN' : 'INVITED' });
       photo.save(conversation_id);
@@ -128,26 +160,12 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
       busy.value = false;
     }
   };
-  const title = channel.value ? t.newChannel : t.newGroup;
+  const title = channel ? t.newChannel : t.newGroup;
   if (photo.cropper) return <Sheet title={title}>{photo.cropper}</Sheet>;
   return (
     <Sheet title={title}>
       <form class="form scroll" onSubmit={(e) => void create(e)}>
-        <div class="tabs" role="group" aria-label={t.groupOrChannel}>
-          {[false, true].map((is) => (
-            <button
-              key={`${is}`}
-              type="button"
-              aria-pressed={channel.value === is}
-              onClick={() => {
-                channel.value = is;
-              }}
-            >
-              {is ? t.channel : t.group}
-            </button>
-          ))}
-        </div>
-        <p class="small soft">{channel.value ? t.channelDescription : t.groupDescription}</p>
+        <p class="small soft">{channel ? t.channelDescription : t.groupDescription}</p>
         {photo.field}
         <label class="field">
           <input
@@ -175,7 +193,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
           {!encrypted && (
             <Switch
               name={t.openToAll}
-              hint={channel.value ? t.openChannelDescription : t.openToAllDescription}
+              hint={channel ? t.openChannelDescription : t.openToAllDescription}
               on={open.value}
               set={(on) => {
                 open.value = on;

@@ -8,6 +8,7 @@ import { RowLabel } from '../../ui/rows.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
+import { offers } from '../../store/features.ts';
 
 const linkTo = (username: string) => `${location.origin}${location.pathname}${toUsername(username)}`;
 
@@ -19,7 +20,7 @@ export function PublicLink({ group }: { group: GetGroupResponse }) {
     openSheet(() => <UsernameSheet group={group} />);
   };
   if (!group.username)
-    return editable ? (
+    return editable && offers('public_chats') ? (
       <li>
         <RowLabel name={strings.private} hint={strings.privateHint} />
         <button class="button little" onClick={edit}>

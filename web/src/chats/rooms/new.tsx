@@ -34,7 +34,7 @@ export function NewRoom() {
     }
   };
   return (
-    <Sheet title={strings.newRoom}>
+    <Sheet title={t.newRoom}>
       <div class="scroll rooms">
         <form class="form" onSubmit={(e) => void create(e)}>
           <p class="small soft">{strings.roomDescription}</p>

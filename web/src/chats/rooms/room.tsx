@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { call, type KithError } from '../../api/socket.ts';
 import { Avatar, hue, PersonAvatar } from '../../ui/avatar.tsx';
+import { isSendKey } from '../../ui/appearance.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, openSheet } from '../../ui/sheet.tsx';
 import { asText, applyInput, type RichText } from '../../components/text/entities.ts';
@@ -296,7 +297,7 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
         }}
         onKeyDown={(e) => {
           if (tools.keys(e)) return;
-          if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
+          if (isSendKey(e)) submit(e);
         }}
       />
       <button class="icon send" aria-label={t.send} disabled={!ready} onContextMenu={unformattedMenu(submit)}>

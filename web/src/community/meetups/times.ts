@@ -3,7 +3,7 @@
 // overlaps are handled in one place.
 
 import { serverNow } from '../../store/time.ts';
-import { cachedFormatter, language, formatRelative } from '../../i18n/index.ts';
+import { cachedFormatter, formatRelative, locale } from '../../i18n/index.ts';
 
 export const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 
@@ -106,14 +106,14 @@ export function formatRangeInZone(g: TimeRange, own = ownZone()): string | undef
 
 export function zoneName(timeZone = 'UTC', at = serverNow()): string {
   if (timeZone === 'UTC' || !isKnownZone(timeZone)) return timeZone;
-  return new Intl.DateTimeFormat(language.value, { timeZone, timeZoneName: 'longGeneric' })
+  return new Intl.DateTimeFormat(locale(), { timeZone, timeZoneName: 'longGeneric' })
     .formatToParts(at)
     .find((p) => p.type === 'timeZoneName')!.value;
 }
 
 /** formatTimeUntil formats a duration as a relative time, such as "in 13 hours". */
 export function formatTimeUntil(ms: number): string {
-  if (ms < hour - minute) return new Intl.RelativeTimeFormat(language.value).format(Math.ceil(ms / minute), 'minute');
+  if (ms < hour - minute) return new Intl.RelativeTimeFormat(locale()).format(Math.ceil(ms / minute), 'minute');
   const midnight = (after: number) => new Date(serverNow() + after).setHours(0, 0, 0, 0);
   return formatRelative((ms < day ? ms : Math.max(day, midnight(ms) - midnight(0))) / 1000);
 }

@@ -7,6 +7,7 @@ import { call, connected, toApiError } from '../../api/socket.ts';
 import { throttled } from '../../api/throttle.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '@kith/sdk/types';
 import { textOf } from '../../store/message-content.ts';
+import { isSendKey } from '../../ui/appearance.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { menuPosition } from '../../ui/menu.tsx';
 import { asText, type RichText } from '../../components/text/entities.ts';
@@ -579,7 +580,7 @@ function CommentComposer({
   };
   const keys = (e: KeyboardEvent) => {
     if (field.keys(e)) return;
-    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
+    if (isSendKey(e)) submit(e);
     else if (e.key === 'Escape' && (answers || edits)) {
       e.preventDefault();
       stop();

@@ -14,7 +14,7 @@ import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { Avatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
-import { openOwnPage } from '../../store/follows.ts';
+import { hasOwnPage, openOwnPage } from '../../store/follows.ts';
 import { route, toTribe } from '../../route.ts';
 import { isMuted, type Dialog } from '../../store/dialog.ts';
 import { tribes } from '../../store/state.ts';
@@ -24,6 +24,8 @@ import { discoveryEnabled } from './discovery.ts';
 import { cards } from './state.ts';
 import { TribeAvatar } from './common.tsx';
 import { strings } from './strings.ts';
+import { openSheet } from '../../ui/sheet.tsx';
+import { offers } from '../../store/features.ts';
 
 const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
 export type List = keyof typeof lists;
@@ -33,6 +35,7 @@ export type Stream = keyof typeof streams;
 export const offeredStreams = (): Stream[] => (discoveryEnabled.value ? (Object.keys(streams) as Stream[]) : ['feed']);
 
 const found = () => void import('./form.tsx').then((m) => m.createTribe());
+const openCreateMenu = async () => openSheet((await import('../../chats/groups/new.tsx')).CreateMenu);
 
 export function Tribes() {
   const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];
@@ -80,7 +83,13 @@ export function Home({ at }: { at?: string }) {
     <section class="side" aria-label={t.tribes}>
       <header class="bar">
         <h1 class="grow">{t.tribes}</h1>
-        <button class="icon" aria-label={strings.found} title={strings.found} aria-haspopup="dialog" onClick={found}>
+        <button
+          class="icon"
+          aria-label={t.createMenu}
+          title={t.createMenu}
+          aria-haspopup="dialog"
+          onClick={openCreateMenu}
+        >
           <Icon name="plus" />
         </button>
       </header>
@@ -110,10 +119,12 @@ export function Home({ at }: { at?: string }) {
           </>
         )}
         <nav class="menu personal-menu" aria-label={strings.yours}>
-          <button onClick={() => void openOwnPage()}>
-            <Icon name="megaphone" />
-            <span class="grow truncate">{strings.yourPage}</span>
-          </button>
+          {hasOwnPage() && (
+            <button onClick={() => void openOwnPage()}>
+              <Icon name="megaphone" />
+              <span class="grow truncate">{t.yourPage}</span>
+            </button>
+          )}
           {(Object.keys(lists) as List[]).map((list) => (
             <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}>
               <Icon name={lists[list]} />
@@ -178,9 +189,11 @@ export function Welcome() {
       </div>
       <h2>{some ? strings.chooseTribe : strings.findPeople}</h2>
       <p class="soft">{strings.whatATribeIs}</p>
-      <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>
-        {strings.found}
-      </button>
+      {offers('tribes') && (
+        <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>
+          {strings.found}
+        </button>
+      )}
       {discoveryEnabled.value && (
         <a class="button" href={toTribe('discover')}>
           {strings.findTribes}

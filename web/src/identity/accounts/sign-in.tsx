@@ -16,10 +16,11 @@ import { me } from '../../store/state.ts';
 import { startSession } from './start-session.ts';
 import { t } from '../../i18n/index.ts';
 import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
+import { appName, hasCustomName } from '../../store/branding.ts';
 
 const required = () => import('../legal/onboarding.tsx');
 
-export function SignIn({ heading = location.hostname }: { heading?: string }) {
+export function SignIn({ heading = hasCustomName ? appName : location.hostname }: { heading?: string }) {
   const why = signInReason(closeCode.value);
   useEffect(() => {
     if (why === 'expired' || why === 'invalid') retireWriter(); // Drop the cache, since deletions and sign-outs can no longer reach this tab.

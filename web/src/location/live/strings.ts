@@ -2,7 +2,7 @@
 
 import { strings as nearby } from '../nearby/strings.ts';
 import { serverNow } from '../../store/time.ts';
-import { language, formatDuration } from '../../i18n/index.ts';
+import { formatDuration, locale } from '../../i18n/index.ts';
 import { stringsOf } from '../../i18n/strings.ts';
 import type { Failure } from './sender.ts';
 import { minuteTick } from './shares.ts';
@@ -22,6 +22,6 @@ export function formatTimeLeft(until: number): string {
 /** formatTimeAgo formats the time since `at`: in minutes if under 2 hours, otherwise in hours. */
 export function formatTimeAgo(at: number): string {
   const minutes = Math.floor((serverNow() - at) / 60_000);
-  const words = new Intl.RelativeTimeFormat(language.value);
+  const words = new Intl.RelativeTimeFormat(locale());
   return minutes < 120 ? words.format(-minutes, 'minute') : words.format(-Math.round(minutes / 60), 'hour');
 }

@@ -15,7 +15,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { onEvent, fetchProfiles } from '../../store/sync.ts';
 import { toDeviceDelay, serverNow } from '../../store/time.ts';
-import { language, t } from '../../i18n/index.ts';
+import { t, locale } from '../../i18n/index.ts';
 import { encountersPurpose } from '../../store/nearby.ts';
 import { partOfDay } from './part-of-day.ts';
 import { strings } from './strings.ts';
@@ -63,7 +63,7 @@ export function Encounters() {
 
 function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson }) {
   const name = nameOf(person(user_id));
-  const { day, time } = partOfDay(part, serverNow(), language.value);
+  const { day, time } = partOfDay(part, serverNow(), locale());
   const forget = () =>
     confirm(
       strings.forget(name),

@@ -9,7 +9,7 @@ import { Icon, type IconName } from '../../ui/icons.tsx';
 import { openMenu } from '../../ui/menu.tsx';
 import { route, toNearby, toSettings } from '../../route.ts';
 import { toDeviceDelay, serverNow } from '../../store/time.ts';
-import { formatFutureTime, language, formatDuration, t } from '../../i18n/index.ts';
+import { formatFutureTime, language, formatDuration, t, formatUnit } from '../../i18n/index.ts';
 import { tiles } from '../map/tiles.ts';
 import { Filters } from './filters.tsx';
 import { Interests } from './interests.tsx';
@@ -46,7 +46,7 @@ export function Nearby() {
     [places],
   );
   return (
-    <div class={`near${area || (places && around.here) ? ' shown' : ''}`}>
+    <div class={`near${places && (area || around.here) ? ' with-map' : ''}`}>
       <section class="side" aria-label={t.nearby}>
         <header class="bar">
           <h1 class="grow">{t.nearby}</h1>
@@ -80,11 +80,14 @@ export function Nearby() {
             <p class="note small error-text" role="alert">
               {locationErrorMessage()}
             </p>
-            <PrivatePlaces />
-            <Interests />
+            <div class={area ? 'nearby-settings' : undefined}>
+              <PrivatePlaces />
+              <Interests />
+            </div>
             {area && <Filters />}
+            {area && <List />}
             <Encounters />
-            {area ? <List /> : <PrivacyFacts />}
+            {!area && <PrivacyFacts />}
             <TileNotice />
           </div>
         )}
@@ -177,7 +180,7 @@ function VisibilityControls({ state, shown, now }: { state: NearbyStateResponse;
 
 function timeLeft(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / minute));
-  const part = (n: number, unit: string) => n > 0 && n.toLocaleString(language.value, { style: 'unit', unit });
+  const part = (n: number, unit: string) => n > 0 && formatUnit(n, unit, { unitDisplay: 'short' });
   return [part(Math.floor(minutes / 60), 'hour'), part(minutes % 60, 'minute')]
     .filter(Boolean)
     .join(language.value === 'zh' ? '' : ' ');

@@ -1,5 +1,7 @@
 // Extracts dates and times from English, Russian and Chinese text.
 
+import { writesMonthFirst } from '../../i18n/locale.ts';
+
 export interface ParsedTime {
   at: number;
   words: string;
@@ -19,7 +21,7 @@ const parserFor = (text: string) =>
     ? import('chrono-node/zh')
     : /\p{sc=Cyrillic}/u.test(text)
       ? import('chrono-node/ru')
-      : import('chrono-node/en');
+      : import('chrono-node/en').then(({ casual, GB }) => ({ casual: writesMonthFirst() ? casual : GB }));
 
 /**
  * parseTimes returns the future times mentioned in `text`. Relative dates such as "tomorrow" are resolved

@@ -18,6 +18,7 @@ import { takesCaption, textOf, withCaption } from '../../store/message-content.t
 import { useFileDrop } from '../../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
 import { StickerButton } from '../stickers/entry.tsx';
+import { isSendKey } from '../../ui/appearance.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { focusComposer } from '../../ui/keyboard.ts';
 import { Lazy } from '../../ui/lazy.tsx';
@@ -196,7 +197,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   };
   const keys = (e: KeyboardEvent) => {
     if (mentions.keys(e) || tools.keys(e)) return;
-    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) {
+    if (isSendKey(e)) {
       e.preventDefault();
       submit();
     } else if (e.key === 'Escape' && (answers || edits)) {

@@ -16,6 +16,7 @@ import { closeNotifications, permission, push, pushActive } from './device.ts';
 import { notificationsEnabled, soundEnabled } from './preferences.ts';
 import { strings } from './strings.ts';
 import type { PushPayload } from './types.ts';
+import { appName, notificationIcon } from '../../store/branding.ts';
 
 /** Messages are not announced if they predate the page, or are older than this, as after a laptop wakes up. In ms. */
 const maxAge = 2 * 60_000;
@@ -105,7 +106,7 @@ function playSound() {
 
 function notificationText(dialog: Dialog, last: Message): [title: string, body: string] {
   const level = previewLevel(dialog, push.value?.settings ?? {});
-  if (level === 'NOTHING') return ['Kith', strings.newMessage];
+  if (level === 'NOTHING') return [appName, strings.newMessage];
   // The system keeps notifications, so they must not outlive a disappearing message.
   const text = level === 'SENDER' || last.body.auto_delete_seconds ? strings.newMessage : previewText(last.body);
   return [titleOf(dialog), dialog.peer || hasPosts(dialog) ? text : `${authorOf(dialog, last)}: ${text}`];
@@ -115,7 +116,7 @@ function showNotification(dialog: Dialog, last: Message) {
   const conversation = dialog.conversation_id!;
   const [title, body] = notificationText(dialog, last);
   const tag = `c:${conversation}`;
-  const options = { tag, body, icon: '/art/icon-192.png', silent: true };
+  const options = { tag, body, icon: notificationIcon, silent: true };
   shown.get(conversation)?.close(); // Replacing a notification would not show it again.
   try {
     const notification = new Notification(title, options);

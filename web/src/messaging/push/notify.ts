@@ -60,11 +60,12 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
   // Duplicates are silent. Security alerts and secret messages always sound, because distinct ones look identical.
   const renotify =
     !silent && (tag.startsWith('s:') || tag === 'm' || before?.seq !== push.seq || before?.body !== body);
-  await registration.showNotification(title || 'Kith', {
+  const branding = new URLSearchParams(location.search); // See offline.ts.
+  await registration.showNotification(title || branding.get('name')!, {
     tag,
     body,
     data: push,
-    icon: '/art/icon-192.png',
+    icon: branding.get('icon'),
     renotify,
     silent,
     ...(type === 'ring' && {

@@ -4,7 +4,7 @@ import type { Case, CaseDecision, CaseReason, SanctionKind } from '@kith/sdk/typ
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
-import { language } from '../../i18n/index.ts';
+import { formatUnit } from '../../i18n/index.ts';
 import { Select, Switch } from '../../ui/rows.tsx';
 import { strings } from './strings.ts';
 
@@ -16,7 +16,7 @@ const defaultHours = (kind?: SanctionKind) => (kind === 'DELISTED' ? 0 : 7 * 24)
 function formatHours(hours = 0) {
   if (!hours) return strings.indefinite;
   const [count, unit] = hours % 24 ? [hours, 'hour'] : [hours / 24, 'day'];
-  return count.toLocaleString(language.value, { style: 'unit', unit, unitDisplay: 'long' });
+  return formatUnit(count, unit);
 }
 
 function kindsFor(c: Case): SanctionKind[] {

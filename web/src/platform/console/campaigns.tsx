@@ -57,7 +57,7 @@ export function Campaigns() {
     query.again();
   };
   const summary = min_subscribers
-    ? `Ads appear in public channels with at least ${min_subscribers.toLocaleString('en-US')} subscribers.`
+    ? `Ads appear in public channels with at least ${min_subscribers.toLocaleString()} subscribers.`
     : 'Sponsored messages are off. To turn them on, set policy.sponsored_messages.';
   return (
     <Page
@@ -98,7 +98,7 @@ export function Campaign({ id }: { id: string }) {
   const list = useCampaigns();
   const stats = useQuery<CampaignStatsResponse>('campaigns/stats', { tenant: tenant.value, id: Number(id) });
   const item = list.answer?.items?.find((one) => one.id === Number(id));
-  const formatCount = (n?: number) => n?.toLocaleString('en-US') ?? `Under ${stats.answer?.min_count}`;
+  const formatCount = (n?: number) => n?.toLocaleString() ?? `Under ${stats.answer?.min_count}`;
   return (
     <Page title={item?.campaign.advertiser ?? 'Campaign'} description={item?.campaign.text} query={stats}>
       {({ days = [] }) => (

@@ -1,5 +1,7 @@
 // Metric types and formatters. An unknown value is shown as a dash, never as 0.
 
+import { dateTimeFormat, localeFor } from '../../i18n/locale.ts';
+
 import { signal } from '@preact/signals';
 
 export type Metric =
@@ -53,7 +55,7 @@ export interface Report {
 export const report = signal<Report>(undefined!);
 
 export const formatNumber = (n?: number) =>
-  n?.toLocaleString('en', { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
+  n?.toLocaleString(undefined, { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
 export const count = (n: number, what: string) => `${formatNumber(n)} ${what}${n === 1 ? '' : 's'}`;
 
 /** size formats bytes in binary units, like the CLI and the configuration. */
@@ -80,7 +82,7 @@ export function formatDuration(ms: number) {
 }
 
 function written(how: Intl.DateTimeFormatOptions) {
-  const format = new Intl.DateTimeFormat('en-GB', how);
+  const format = dateTimeFormat(localeFor('en'), how);
   return (at?: string | number) => (at ? format.format(new Date(at)) : '–');
 }
 export const formatDateTime = written({ dateStyle: 'medium', timeStyle: 'short' });

@@ -29,7 +29,7 @@ const quotaLabels: Record<string, string> = {
   tenant_connections: 'Connections',
 };
 
-const exact = (n: number) => n.toLocaleString('en-US');
+const exact = (n: number) => n.toLocaleString();
 
 function QuotaUse({ of: q }: { of: Quota }) {
   const format = q.name.endsWith('_bytes') ? formatBytes : exact;

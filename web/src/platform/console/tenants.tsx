@@ -82,7 +82,7 @@ export function Tenants() {
                 }}
               />
             </label>
-            <span class="faint">{page.total.toLocaleString('en-US')} in total</span>
+            <span class="faint">{page.total.toLocaleString()} in total</span>
           </div>
           <Card>
             <Table

@@ -5,7 +5,7 @@ import { connected } from '../../api/socket.ts';
 import type { Developer } from '@kith/sdk/types';
 import { ownCredentials } from '../../store/credentials.ts';
 import { language, languages, setLanguage, t, type Language } from '../../i18n/index.ts';
-import { setTheme, theme, type Theme } from '../../ui/appearance.ts';
+import { theme } from '../../ui/appearance.ts';
 import { Icon, Logo } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { RowLabel, Rows, Select } from '../../ui/rows.tsx';
@@ -137,8 +137,10 @@ function Profile({ developer }: { developer: Developer }) {
       <Select
         name={t.settingsPages.appearance}
         now={theme.value}
-        among={Object.entries(t.themes) as [Theme, string][]}
-        set={setTheme}
+        among={theme.choices.map((choice) => [choice, t.themes[choice]])}
+        set={(choice) => {
+          theme.value = choice;
+        }}
       />
     </Rows>
   );

@@ -8,7 +8,7 @@ import { trust } from '../../store/encryption.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
-import { Switch } from '../../ui/rows.tsx';
+import { RowLabel, Switch } from '../../ui/rows.tsx';
 import { confirm, openSheet } from '../../ui/sheet.tsx';
 import { isAssistant, isBot } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
@@ -20,6 +20,8 @@ import { sharedChatWith } from '../../store/presence.ts';
 import { FollowButton } from './follow-button.tsx';
 import { Friendship } from './friendship.tsx';
 import { strings } from './strings.ts';
+import { offers } from '../../store/features.ts';
+import { pageOf } from '../../store/follows.ts';
 
 const openNaming = async (id: string) => openSheet((await import('./contact-name.tsx')).contactNameSheet(id));
 
@@ -58,11 +60,11 @@ export function PersonActions({ id }: { id: string }) {
       ) : (
         <>
           {!blocked && <Friendship id={id} />}
-          {!blocked && <FollowButton id={id} />}
+          {!blocked && (offers('followers') || pageOf(id)) && <FollowButton id={id} />}
           <li>
             <button class="wide" onClick={() => void openNaming(id)}>
               <Icon name={contact_name ? 'write' : 'plus'} />
-              {contact_name ? strings.rename : strings.saveContact}
+              {contact_name ? strings.rename : <RowLabel name={strings.saveContact} hint={strings.saveContactHint} />}
             </button>
           </li>
         </>

@@ -156,7 +156,7 @@ export function FollowerSettings() {
 /** OwnPage is the settings section for the user's own page and followers. */
 export const OwnPage = () => (
   <>
-    <h2>{strings.yourPage}</h2>
+    <h2>{t.yourPage}</h2>
     <Rows>
       <li>
         <button class="wide" onClick={() => void openOwnPage()}>

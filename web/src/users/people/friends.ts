@@ -5,6 +5,7 @@ import type { Friend, FriendRulesResponse, FriendRulesRule } from '@kith/sdk/typ
 import { fetchAllPages, userResource, type Action } from '../../store/resource.ts';
 import { updatePeople, me } from '../../store/state.ts';
 import { pendingFriends } from '../../store/pending-friends.ts';
+import { offers } from '../../store/features.ts';
 
 /** applyAction optimistically applies a pending action to the friend list. */
 function applyAction(existing: readonly Friend[], { method, request }: Action): readonly Friend[] {
@@ -70,3 +71,6 @@ export function remove(user_id: string) {
   updatePeople([{ user_id, friend: false }]);
   friends.mutate('Friends.Remove', { user_id }).catch(() => updatePeople([{ user_id, friend: true }]));
 }
+
+/** usesFriends reports whether the tenant offers friends, or the user has some from before it stopped. */
+export const usesFriends = () => offers('friends') || friends.value.length > 0;

@@ -6,7 +6,7 @@ import { call, connected, type KithError } from '../../api/socket.ts';
 import type { InvitableContact } from '@kith/sdk/types';
 import { language, t } from '../../i18n/index.ts';
 import { hasAll, wordsOf } from '../../i18n/search.ts';
-import { ActionRow } from '../start/action-row.tsx';
+import { ActionRow } from '../../components/action-row.tsx';
 import { ShareLink, ShareLinkRow } from '../start/share-link.tsx';
 import { fetchAllPages } from '../../store/resource.ts';
 import { Avatar } from '../../ui/avatar.tsx';
@@ -18,6 +18,7 @@ import { contacts } from './contacts.ts';
 import { rankInvitable } from './invitable.ts';
 import { fetchPersonalLink } from '../start/personal-link.ts';
 import { strings } from './strings.ts';
+import { offers } from '../../store/features.ts';
 
 /** Only this many contacts are rendered. The search field finds the others. */
 const maxShown = 200;
@@ -72,12 +73,14 @@ export function InviteFriends() {
       <div class="below">
         <Rows>
           <ShareLinkRow />
-          <ActionRow
-            icon="phone"
-            name={strings.addressBook}
-            hint={strings.invite.importHint}
-            act={() => openSheet(ImportSheet)}
-          />
+          {offers('phone_numbers') && (
+            <ActionRow
+              icon="phone"
+              name={strings.addressBook}
+              hint={strings.invite.importHint}
+              act={() => openSheet(ImportSheet)}
+            />
+          )}
         </Rows>
       </div>
       {error.value && (

@@ -22,15 +22,16 @@ import { isBot } from '../../store/dialog.ts';
 import { language, formatNumber, t } from '../../i18n/index.ts';
 import { hasAll, wordsOf } from '../../i18n/search.ts';
 import { Activity } from './activity.tsx';
-import { unreadPersonNotices } from '../../store/person-notices.ts';
+import { personNotices, unreadPersonNotices } from '../../store/person-notices.ts';
 import { contacts, newcomers } from './contacts.ts';
 import { FollowRequests } from './followers.tsx';
 import { followRequests } from '../../store/follows.ts';
-import { allTags, friendOf, friends } from './friends.ts';
+import { allTags, friendOf, friends, usesFriends } from './friends.ts';
 import { incomingFriendRequests } from '../../store/pending-friends.ts';
 import { TagChips } from './tags.tsx';
 import { PersonActions } from './actions.tsx';
 import { strings } from './strings.ts';
+import { offers } from '../../store/features.ts';
 
 const kinds = {
   all: () => true,
@@ -39,6 +40,12 @@ const kinds = {
   activity: () => false, // This tab lists notices instead.
 };
 type Kind = keyof typeof kinds;
+
+function isOffered(kind: Kind): boolean {
+  if (kind === 'friends') return usesFriends();
+  if (kind !== 'activity') return true;
+  return offers('friends') || offers('followers') || offers('phone_numbers') || Boolean(personNotices.value?.length);
+}
 
 const tagsOf = (p: Person) => friendOf(p.user_id)?.tags ?? [];
 const starred = (p: Person) => Boolean(friendOf(p.user_id)?.starred);
@@ -126,14 +133,16 @@ function List({ who }: { who: string }) {
             }}
           />
         )}
-        <button
-          class="icon"
-          aria-label={strings.addressBook}
-          title={strings.addressBook}
-          onClick={() => void openAddressBook()}
-        >
-          <Icon name="phone" />
-        </button>
+        {offers('phone_numbers') && (
+          <button
+            class="icon"
+            aria-label={strings.addressBook}
+            title={strings.addressBook}
+            onClick={() => void openAddressBook()}
+          >
+            <Icon name="phone" />
+          </button>
+        )}
         <button class="icon" aria-label={strings.findSomebody} onClick={find}>
           <Icon name="plus" />
         </button>
@@ -156,7 +165,7 @@ function List({ who }: { who: string }) {
       </div>
       {!inRequests && (
         <div class="tabs people-tabs" role="group" aria-label={strings.whichPeople}>
-          {(Object.keys(kinds) as Kind[]).map((k) => (
+          {(Object.keys(kinds) as Kind[]).filter(isOffered).map((k) => (
             <button
               key={k}
               aria-pressed={kind.value === k}

@@ -15,11 +15,12 @@ import { me, nameOf, person } from '../../store/state.ts';
 import { blocked } from '../../store/blocked.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { callsEnabled } from '../../components/loaders/calls.ts';
-import { asksGender, rules, type RuleAudience, type RuleAction } from './rules.ts';
+import { asksGender, isRuleOffered, rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
+import { usesFriends } from './friends.ts';
 
 /** The viewer to simulate: an audience or a specific user. */
-type Viewer = 'EVERYBODY' | 'FRIENDS' | { id: string };
+type Viewer = 'EVERYBODY' | 'CONTACTS' | 'FRIENDS' | { id: string };
 
 /** The users selected as viewers since the page loaded. */
 const picked = signal<readonly string[]>([]);
@@ -91,7 +92,7 @@ export function ProfilePreview() {
       <h2>{strings.howYouLook}</h2>
       <div class="tabs" role="group" aria-label={strings.howYouLook}>
         {tab('EVERYBODY', strings.stranger)}
-        {tab('FRIENDS', strings.friend)}
+        {usesFriends() ? tab('FRIENDS', strings.friend) : tab('CONTACTS', strings.contact)}
         {picked.value.map((id) => tab({ id }, nameOf(person(id))))}
         <button aria-label={strings.somebodyElse} onClick={pick}>
           <Icon name="plus" small />
@@ -116,6 +117,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
         : strings.notFor(who);
   const hidden = decisions
     .filter((d) => d.act !== 'SEE_LIVE' && (d.act !== 'SEE_NEARBY' || nearbyEnabled.value))
+    .filter((d) => isRuleOffered(d.act))
     .filter((d) => d.act !== 'SEE_GENDER' || asksGender())
     .filter((d) => callsEnabled.value || (d.act !== 'CALL' && d.act !== 'CALL_DIRECTLY'))
     .filter((d) => !d.allowed && d.act! in strings.acts && d.act !== 'SEND_MESSAGE'); // The button already shows this rule.

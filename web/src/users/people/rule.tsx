@@ -11,6 +11,7 @@ import { t } from '../../i18n/index.ts';
 import { isUnder16 } from '../../store/age.ts';
 import { audiences, setAudience, ruleFor, rules, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
+import { usesFriends } from './friends.ts';
 
 /** The maximum number of exceptions shown. The list is not paginated. */
 const listed = 200;
@@ -38,6 +39,9 @@ export const ruleSheet = (act: RuleAction) => () => {
     rules.mutate('Privacy.SetException', { act, user_ids: [...user_ids], rule }).then(ask, ask);
   };
   const now = ruleFor(act)?.audience;
+  const choices = audiences
+    .slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0)
+    .filter((a) => a !== 'FRIENDS' || a === now || usesFriends());
   const part = (allowed: boolean) => (
     <Exceptions
       title={allowed ? strings.always : strings.never}
@@ -63,7 +67,7 @@ export const ruleSheet = (act: RuleAction) => () => {
       <div class="scroll">
         <p class="pad small soft">{strings.acts[act].description}</p>
         <ul class="rows">
-          {audiences.slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0).map((a) => (
+          {choices.map((a) => (
             <Radio
               key={a}
               group={act}

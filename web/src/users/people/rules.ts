@@ -2,6 +2,8 @@
 
 import type { PrivacyAction, Audience, PrivacySetting } from '@kith/sdk/types';
 import { userResource, type Action } from '../../store/resource.ts';
+import { offers } from '../../store/features.ts';
+import { hasOwnPage } from '../../store/follows.ts';
 
 /** The audiences from widest to narrowest. Each includes all later ones. */
 export const audiences = ['EVERYBODY', 'ACQUAINTED', 'CONTACTS', 'FRIENDS', 'NOBODY'] as const;
@@ -50,6 +52,14 @@ export const rules = userResource<Rules>({
 export const ruleFor = (act: PrivacyAction) => rules.value.find((r) => r.act === act);
 /** asksGender reports whether profiles have a gender. If not, the server omits its rule. */
 export const asksGender = () => Boolean(ruleFor('SEE_GENDER'));
+
+/** isRuleOffered is false if a rule is about followers or phone numbers, and the tenant has none. */
+export function isRuleOffered(act?: PrivacyAction): boolean {
+  if (act === 'FOLLOW') return offers('followers');
+  if (act === 'SEE_FOLLOWS') return hasOwnPage();
+  return act !== 'FIND_BY_NUMBER' || offers('phone_numbers');
+}
+
 export const setAudience = (act: PrivacyAction, audience: Audience) =>
   void rules.mutate('Privacy.Set', { act, audience }).catch(() => {}); // The outbox reports the error.
 

@@ -17,6 +17,7 @@ import { AvatarPicker } from './avatar-picker.tsx';
 import { updateProfile } from './update.ts';
 import { ShareLinkRow } from '../start/share-link.tsx';
 import { Username } from './username.tsx';
+import { hasOwnPage } from '../../store/follows.ts';
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);
@@ -80,7 +81,7 @@ export function Profile() {
       <Rows>
         <ShareLinkRow />
       </Rows>
-      <OwnPage />
+      {hasOwnPage() && <OwnPage />}
     </>
   );
 }

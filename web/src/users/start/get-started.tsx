@@ -8,9 +8,11 @@ import { requests } from '../../store/state.ts';
 import { discoveryEnabled } from '../../community/tribes/discovery.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
-import { ActionRow } from './action-row.tsx';
+import { ActionRow } from '../../components/action-row.tsx';
 import { ShareLinkRow } from './share-link.tsx';
+import './start.css';
 import { strings } from './strings.ts';
+import { offers } from '../../store/features.ts';
 
 /** The other message requests are in their folder. */
 const maxRequests = 3;
@@ -35,26 +37,23 @@ export function GetStarted() {
         </div>
       )}
       <ul class="rows">
-        <ActionRow
-          icon="search"
-          name={strings.findPerson}
-          hint={strings.findPersonHint}
-          act={() => openNewChat(false)}
-        />
+        <ActionRow icon="search" name={strings.findPerson} hint={strings.findPersonHint} act={openNewChat} />
         <ShareLinkRow />
         <ActionRow
           icon="people"
           name={strings.createGroup}
           hint={strings.createGroupHint}
-          act={() => openNewChat(true)}
+          act={async () => (await import('../../chats/groups/new.tsx')).openNewGroup()}
         />
-        <ActionRow
-          icon="globe"
-          name={strings.publicChats}
-          hint={strings.publicChatsHint}
-          act={() => navigate('#/public')}
-        />
-        {discoveryEnabled.value && (
+        {offers('public_chats') && (
+          <ActionRow
+            icon="globe"
+            name={strings.publicChats}
+            hint={strings.publicChatsHint}
+            act={() => navigate('#/public')}
+          />
+        )}
+        {offers('tribes') && discoveryEnabled.value && (
           <ActionRow
             icon="tribes"
             name={strings.discover}

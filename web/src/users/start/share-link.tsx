@@ -9,7 +9,8 @@ import { fetchPersonalLink, type PersonalLink } from './personal-link.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { QRCode } from '../../ui/qr-code.tsx';
 import { confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
-import { ActionRow } from './action-row.tsx';
+import { ActionRow } from '../../components/action-row.tsx';
+import './start.css';
 import { strings } from './strings.ts';
 
 export const ShareLinkRow = () => (

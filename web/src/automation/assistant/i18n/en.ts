@@ -5,7 +5,6 @@ const days = plural('en', { one: '# day', other: '# days' });
 export const en = {
   // Ask section
   overview: 'Overview',
-  overviewDescription: 'Highlights and reminders',
   assistants: 'Assistants',
   askAnything: (name: string) => `Ask ${name}`,
   readsNothingYet: 'The assistant only reads chats you share. Each answer shows what it read.',

@@ -5,7 +5,6 @@ const days = russian('# день', '# дня', '# дней');
 
 export const ru: Strings = {
   overview: 'Обзор',
-  overviewDescription: 'Главное и напоминания',
   assistants: 'Ассистенты',
   askAnything: (name) => `${name}: задайте вопрос`,
   readsNothingYet: 'Ассистент читает только выбранные вами чаты. Источники указаны под каждым ответом.',

@@ -3,7 +3,6 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   overview: '概览',
-  overviewDescription: '未读摘要和提醒',
   assistants: '助手',
   askAnything: (name) => `向 ${name} 提问`,
   readsNothingYet: '助手只会读取你授权的聊天，每条回答都会注明来源。',

@@ -1,5 +1,4 @@
 export const en = {
-  newRoom: 'New room',
   roomDescription:
     'Anyone with the link can join. Messages aren’t saved, so people only see what’s sent while they’re in the room.',
   open: 'Create room',

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  newRoom: 'Новая комната',
   roomDescription: 'Войти может любой по ссылке. Сообщения не сохраняются и видны только тем, кто сейчас в комнате.',
   open: 'Создать комнату',
   yours: 'Комнаты, которыми вы управляете',

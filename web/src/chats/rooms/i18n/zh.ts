@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  newRoom: '新建聊天室',
   roomDescription: '任何人都可通过链接加入。消息不会保存，仅在场成员可见。',
   open: '创建聊天室',
   yours: '你管理的聊天室',

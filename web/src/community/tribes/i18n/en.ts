@@ -14,7 +14,6 @@ export const en = {
   whatATribeIs: 'A tribe is a community with its own posts, chats and rules.',
   orByLink: 'To join a hidden tribe, ask a member for an invite link.',
   yours: 'Your lists',
-  yourPage: 'Your page',
   lists: { events: 'My events', activity: 'Activity', favourites: 'Favorites', seen: 'Recently viewed' },
   needsConnection: 'Posts will load when you reconnect.',
 

@@ -13,7 +13,6 @@ export const zh: Strings = {
   whatATribeIs: '部落是拥有自己的帖子、群聊和规则的社区。',
   orByLink: '隐藏部落需通过邀请链接加入。',
   yours: '我的',
-  yourPage: '我的主页',
   lists: { events: '我的活动', activity: '互动', favourites: '收藏', seen: '最近浏览' },
   needsConnection: '联网后即可查看帖子。',
 

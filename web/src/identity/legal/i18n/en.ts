@@ -1,3 +1,5 @@
+import { appName } from '../../../store/branding.ts';
+
 export const en = {
   needsConnection: 'You’re offline. This will load when you reconnect.',
 
@@ -25,7 +27,7 @@ export const en = {
   register: 'Third-party services',
 
   needGuardian: 'Ask a parent for permission',
-  needGuardianDescription: 'Ask a parent or guardian to enter this code in their Kith privacy settings.',
+  needGuardianDescription: `Ask a parent or guardian to enter this code in their ${appName} privacy settings.`,
   codeUntil: (when: string) => `Code expires: ${when}.`,
   newCode: 'Get a new code',
   wasAllowed: 'I have permission',

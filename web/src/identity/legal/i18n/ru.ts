@@ -1,3 +1,4 @@
+import { appName } from '../../../store/branding.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
@@ -26,8 +27,7 @@ export const ru: Strings = {
   register: 'Сторонние сервисы',
 
   needGuardian: 'Нужно согласие родителя',
-  needGuardianDescription:
-    'Передайте этот код родителю или опекуну. Его вводят в Kith, в разделе «Конфиденциальность».',
+  needGuardianDescription: `Передайте этот код родителю или опекуну. Его вводят в ${appName}, в разделе «Конфиденциальность».`,
   codeUntil: (when) => `Срок действия кода: ${when}.`,
   newCode: 'Получить новый код',
   wasAllowed: 'Разрешение получено',

@@ -1,3 +1,4 @@
+import { appName } from '../../../store/branding.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
@@ -26,7 +27,7 @@ export const zh: Strings = {
   register: '第三方信息共享清单',
 
   needGuardian: '需要监护人同意',
-  needGuardianDescription: '请把此代码交给父母或监护人，由他们在 Kith 的“隐私”中输入。',
+  needGuardianDescription: `请把此代码交给父母或监护人，由他们在 ${appName} 的“隐私”中输入。`,
   codeUntil: (when) => `有效期至${when}。`,
   newCode: '重新获取',
   wasAllowed: '监护人已同意',

@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { Icon } from '../../../ui/icons.tsx';
 import { RowLabel } from '../../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../../ui/sheet.tsx';
-import { language } from '../../../i18n/index.ts';
+import { locale } from '../../../i18n/index.ts';
 import { markPrivate, locationError, unmarkPrivate } from '../locate.ts';
 import { loadLocalState, localStateVersion } from '../../../store/nearby.ts';
 import { hasConsent, attempt, busy, locationErrorMessage } from '../visibility.tsx';
@@ -87,7 +87,7 @@ function PrivatePlacesEditor() {
                 <RowLabel
                   name={strings.privatePlace(i + 1)}
                   hint={strings.markedOn(
-                    new Date(at).toLocaleString(language.value === 'en' ? 'en-GB' : language.value, {
+                    new Date(at).toLocaleString(locale(), {
                       dateStyle: 'long',
                       timeStyle: 'short',
                     }),

@@ -1,15 +1,16 @@
+import { appName } from '../../../store/branding.ts';
+
 export const en = {
-  whenAway: 'Get notified about new messages, even when Kith is closed.',
+  whenAway: `Get notified about new messages, even when ${appName} is closed.`,
   here: 'Show notifications',
   hereDescription:
     'You agree to delivery through your browser’s push service. It can see when notifications are sent, but can’t read them.',
-  unsupported:
-    'Notifications aren’t available in this browser. On iPhone or iPad, add Kith to your Home Screen and open it from there.',
-  onlyWhileOpen: 'Notifications appear only while Kith is open in a tab.',
+  unsupported: `Notifications aren’t available in this browser. On iPhone or iPad, add ${appName} to your Home Screen and open it from there.`,
+  onlyWhileOpen: `Notifications appear only while ${appName} is open in a tab.`,
   sound: 'Message sound',
-  soundDescription: 'Play a sound for new messages while Kith is open.',
+  soundDescription: `Play a sound for new messages while ${appName} is open.`,
   offer: 'Get notified about new messages',
-  install: 'Tap Share, then Add to Home Screen, and open Kith from there.',
+  install: `Tap Share, then Add to Home Screen, and open ${appName} from there.`,
   turnOn: 'Turn on',
   notNow: 'Not now',
   denied: 'Notifications are blocked. Allow them in your browser’s site settings.',
@@ -37,7 +38,7 @@ export const en = {
     requests: 'Friend requests',
     friends: 'New friends',
     followers: 'New followers and follow requests',
-    contacts: 'Contacts who join Kith',
+    contacts: `Contacts who join ${appName}`,
   },
   mentions: 'Mentions',
   mentionsDescription: 'Even in muted chats.',

@@ -1,15 +1,16 @@
+import { appName } from '../../../store/branding.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  whenAway: '即使关闭 Kith，也能收到新消息通知。',
+  whenAway: `即使关闭 ${appName}，也能收到新消息通知。`,
   here: '显示通知',
   hereDescription: '开启即表示同意使用浏览器的推送服务。该服务可获知发送时间，但无法读取内容。',
-  unsupported: '此浏览器不支持通知。在 iPhone 或 iPad 上，请将 Kith 添加到主屏幕后打开。',
-  onlyWhileOpen: '仅当 Kith 在标签页中打开时才会显示通知。',
+  unsupported: `此浏览器不支持通知。在 iPhone 或 iPad 上，请将 ${appName} 添加到主屏幕后打开。`,
+  onlyWhileOpen: `仅当 ${appName} 在标签页中打开时才会显示通知。`,
   sound: '消息提示音',
-  soundDescription: 'Kith 打开时，收到新消息会播放提示音。',
+  soundDescription: `${appName} 打开时，收到新消息会播放提示音。`,
   offer: '接收新消息通知',
-  install: '点按“共享”，再点按“添加到主屏幕”，然后从主屏幕打开 Kith。',
+  install: `点按“共享”，再点按“添加到主屏幕”，然后从主屏幕打开 ${appName}。`,
   turnOn: '开启',
   notNow: '暂不',
   denied: '通知已被禁用，请在浏览器的网站设置中开启。',
@@ -37,7 +38,7 @@ export const zh: Strings = {
     requests: '好友申请',
     friends: '新好友',
     followers: '新关注者和关注申请',
-    contacts: '联系人加入 Kith',
+    contacts: `联系人加入 ${appName}`,
   },
   mentions: '@我的消息',
   mentionsDescription: '免打扰的聊天也会提醒。',

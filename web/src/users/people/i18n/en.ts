@@ -1,3 +1,5 @@
+import { appName } from '../../../store/branding.ts';
+
 export const en = {
   atOnce: 'Changes take effect immediately.',
   whoCanSee: 'Who can see',
@@ -115,6 +117,7 @@ export const en = {
 
   howYouLook: 'View profile as',
   stranger: 'Stranger',
+  contact: 'Contact',
   friend: 'Friend',
   somebodyElse: 'Someone else',
   lookTo: 'View as',
@@ -190,7 +193,7 @@ export const en = {
     agree: 'Agree and import',
     look: 'Import',
     looking: (sent: number, all: number) => `Uploaded ${sent} of ${all}…`,
-    found: 'Contacts on Kith',
+    found: `Contacts on ${appName}`,
     noneFound: 'No matches yet. Some people may join later, or can only be found by their own contacts.',
     forget: 'Delete imported contacts',
     forgetAsk: 'Delete imported contacts from the server?',
@@ -209,23 +212,24 @@ export const en = {
     NEW_FRIEND: 'Added you as a friend',
     FOLLOW_REQUEST: 'Asked to follow you',
     NEW_FOLLOWER: 'Started following you',
-    CONTACT_JOINED: 'Joined Kith',
+    CONTACT_JOINED: `Joined ${appName}`,
   },
   noActivity: 'No activity yet',
   noActivityHint: 'New friends, followers and contacts will appear here.',
   invite: {
-    intro: 'Send your link to people who aren’t on Kith yet.',
+    intro: `Send your link to people who aren’t on ${appName} yet.`,
     importHint: 'See who you can invite',
     list: 'Your contacts',
-    count: (n: number) => `${n}+ contacts on Kith`,
+    count: (n: number) => `${n}+ contacts on ${appName}`,
     action: 'Invite',
-    message: 'Let’s chat on Kith!',
+    message: `Let’s chat on ${appName}!`,
     more: 'Search to find more contacts.',
     note: 'Counts are approximate. They show how many other people have the same number in their contacts.',
   },
-  hasJoined: 'Recently joined Kith',
+  hasJoined: `Recently joined ${appName}`,
   isFriend: 'friend',
   isBlocked: 'blocked',
+  saveContactHint: 'Your privacy settings for contacts will apply to them',
   saveContact: 'Add to contacts',
   rename: 'Edit contact',
   removeContact: 'Remove',
@@ -258,7 +262,6 @@ export const en = {
   unfollow: 'Unfollow',
   publicPosts: 'Public posts',
   askedToFollow: 'Follow request sent',
-  yourPage: 'Your page',
   writeThere: 'Write a post',
   yourPageDescription: 'Visible to your followers',
   followersTitle: 'Followers',
@@ -286,7 +289,7 @@ export const en = {
 
   allowChild: 'Parental consent',
   yourGuardianHint: 'The adult who approved your account',
-  allowChildHint: 'Enter your child’s code to let them use Kith',
+  allowChildHint: `Enter your child’s code to let them use ${appName}`,
 };
 
 export type Strings = typeof en;

@@ -1,3 +1,4 @@
+import { appName } from '../../../store/branding.ts';
 import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -112,6 +113,7 @@ export const ru: Strings = {
 
   howYouLook: 'Как вас видят',
   stranger: 'Незнакомец',
+  contact: 'Контакт',
   friend: 'Друг',
   somebodyElse: 'Другой человек',
   lookTo: 'Выберите человека',
@@ -182,7 +184,7 @@ export const ru: Strings = {
     agree: 'Разрешить и загрузить',
     look: 'Загрузить',
     looking: (sent, all) => `Загружено ${sent} из ${all}…`,
-    found: 'Контакты в Kith',
+    found: `Контакты в ${appName}`,
     noneFound:
       'Пока никого. Кто-то зарегистрируется позже, а кого-то можно найти, только если у него есть и ваш номер.',
     forget: 'Удалить загруженные контакты',
@@ -202,23 +204,24 @@ export const ru: Strings = {
     NEW_FRIEND: 'Теперь у вас в друзьях',
     FOLLOW_REQUEST: 'Хочет подписаться на вас',
     NEW_FOLLOWER: 'Теперь среди ваших подписчиков',
-    CONTACT_JOINED: 'Теперь в Kith',
+    CONTACT_JOINED: `Теперь в ${appName}`,
   },
   noActivity: 'Пока ничего нет',
   noActivityHint: 'Здесь появятся новые друзья, подписчики и контакты.',
   invite: {
-    intro: 'Отправьте свою ссылку тем, кого ещё нет в Kith.',
+    intro: `Отправьте свою ссылку тем, кого ещё нет в ${appName}.`,
     importHint: 'Узнайте, кого можно пригласить',
     list: 'Ваши контакты',
-    count: (n) => `Знакомых в Kith: ${n}+`,
+    count: (n) => `Знакомых в ${appName}: ${n}+`,
     action: 'Пригласить',
-    message: 'Давай общаться в Kith!',
+    message: `Давай общаться в ${appName}!`,
     more: 'Остальные контакты можно найти через поиск.',
     note: 'Числа приблизительные. Они показывают, у скольких ещё людей этот номер есть в контактах.',
   },
-  hasJoined: 'Теперь в Kith',
+  hasJoined: `Теперь в ${appName}`,
   isFriend: 'друг',
   isBlocked: 'заблокирован',
+  saveContactHint: 'Будут действовать ваши настройки приватности для контактов',
   saveContact: 'Добавить в контакты',
   rename: 'Изменить контакт',
   removeContact: 'Удалить',
@@ -251,7 +254,6 @@ export const ru: Strings = {
   unfollow: 'Отписаться',
   publicPosts: 'Открытые записи',
   askedToFollow: 'Заявка на подписку отправлена',
-  yourPage: 'Ваша страница',
   writeThere: 'Новая запись',
   yourPageDescription: 'Видна подписчикам',
   followersTitle: 'Подписчики',
@@ -279,5 +281,5 @@ export const ru: Strings = {
 
   allowChild: 'Согласие родителя',
   yourGuardianHint: 'Взрослый, одобривший ваш аккаунт',
-  allowChildHint: 'Введите код ребёнка, чтобы открыть ему доступ к Kith',
+  allowChildHint: `Введите код ребёнка, чтобы открыть ему доступ к ${appName}`,
 };

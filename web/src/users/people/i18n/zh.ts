@@ -1,3 +1,4 @@
+import { appName } from '../../../store/branding.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
@@ -88,6 +89,7 @@ export const zh: Strings = {
 
   howYouLook: '资料预览',
   stranger: '陌生人',
+  contact: '联系人',
   friend: '好友',
   somebodyElse: '其他人',
   lookTo: '选择预览对象',
@@ -156,7 +158,7 @@ export const zh: Strings = {
     agree: '同意并导入',
     look: '导入',
     looking: (sent, all) => `已上传 ${sent} / ${all}…`,
-    found: '已加入 Kith 的联系人',
+    found: `已加入 ${appName} 的联系人`,
     noneFound: '暂未找到。对方可能尚未注册，或仅允许其联系人搜索。',
     forget: '删除已导入的通讯录',
     forgetAsk: '从服务器删除你的通讯录？',
@@ -175,23 +177,24 @@ export const zh: Strings = {
     NEW_FRIEND: '已加你为好友',
     FOLLOW_REQUEST: '请求关注你',
     NEW_FOLLOWER: '关注了你',
-    CONTACT_JOINED: '加入了 Kith',
+    CONTACT_JOINED: `加入了 ${appName}`,
   },
   noActivity: '暂无动态',
   noActivityHint: '新的好友、关注者和联系人会显示在这里。',
   invite: {
-    intro: '把你的链接发给还没有使用 Kith 的人。',
+    intro: `把你的链接发给还没有使用 ${appName} 的人。`,
     importHint: '看看可以邀请谁',
     list: '你的联系人',
-    count: (n) => `在 Kith 上有 ${n}+ 位联系人`,
+    count: (n) => `在 ${appName} 上有 ${n}+ 位联系人`,
     action: '邀请',
-    message: '来 Kith 和我聊天吧！',
+    message: `来 ${appName} 和我聊天吧！`,
     more: '搜索以查找更多联系人。',
     note: '人数为大致数字，表示还有多少人的通讯录中存有该号码。',
   },
-  hasJoined: '最近加入了 Kith',
+  hasJoined: `最近加入了 ${appName}`,
   isFriend: '好友',
   isBlocked: '已屏蔽',
+  saveContactHint: '你为联系人设定的隐私设置将适用于对方',
   saveContact: '添加到联系人',
   rename: '修改备注名',
   removeContact: '删除',
@@ -223,7 +226,6 @@ export const zh: Strings = {
   unfollow: '取消关注',
   publicPosts: '公开帖子',
   askedToFollow: '已申请关注',
-  yourPage: '你的主页',
   writeThere: '发布帖子',
   yourPageDescription: '粉丝可见',
   followersTitle: '粉丝',
@@ -250,6 +252,6 @@ export const zh: Strings = {
   answersKept: '没有人能看到答案，包括你自己。修改问题时请重新填写。',
 
   allowChild: '监护人授权',
-  yourGuardianHint: '允许你使用 Kith 的成年人',
-  allowChildHint: '输入孩子的代码，允许其使用 Kith',
+  yourGuardianHint: `允许你使用 ${appName} 的成年人`,
+  allowChildHint: `输入孩子的代码，允许其使用 ${appName}`,
 };

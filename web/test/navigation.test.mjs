@@ -1,0 +1,66 @@
+// Tests the app's frame: its tabs, its name, the side panel and the appearance settings.
+
+import assert from 'node:assert/strict';
+import { fileURLToPath } from 'node:url';
+import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+import { Server } from './server.mjs';
+
+const icon = fileURLToPath(new URL('../public/art/icon-512.png', import.meta.url));
+
+browserTest('a standard server has the operator’s name, and only the features that it offers', async (fixture) => {
+  fixture.server = await Server.start(
+    'tenants.demo.profile=standard',
+    'tenants.demo.policy.tribes=false',
+    'branding.name=Harbor Club',
+    `branding.icon=${icon}`,
+  );
+  const { ann } = await fixture.chat();
+  const { page } = ann;
+  await until('Harbor Club', () => page.title());
+  assert.match(await page.locator('link[rel=icon]').getAttribute('href'), /^\/art\/icon-\w{16}/);
+
+  await page.getByRole('button', { name: 'New chat' }).click();
+  await page.getByRole('button', { name: 'New room' }).waitFor();
+  assert.equal(await page.getByRole('button', { name: /New tribe|Your page/ }).count(), 0);
+  await page.keyboard.press('Escape');
+  const tabs = page.getByRole('navigation', { name: 'Harbor Club' }).getByRole('link');
+  assert.equal(await tabs.filter({ hasText: /Tribes|Ask|Nearby/ }).count(), 0);
+
+  await page.getByRole('region', { name: 'Bob', exact: true }).getByRole('heading', { name: 'Bob' }).click();
+  await page.getByRole('button', { name: 'Add to contacts' }).waitFor();
+  assert.equal(await page.getByRole('button', { name: /Add friend|Follow/ }).count(), 0);
+});
+
+browserTest('details open beside the chat, or cover it without marking new messages as read', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  const { page } = ann;
+  const details = page.getByRole('region', { name: 'About Bob' });
+  await page.getByRole('region', { name: 'Bob', exact: true }).getByRole('heading', { name: 'Bob' }).click();
+  await details.getByRole('button', { name: 'Voice call' }).waitFor();
+  await bob.says(talk, 'beside');
+  await ann.sees('beside');
+  await until('Kith', () => page.title());
+
+  await page.setViewportSize({ width: 390, height: 780 });
+  await details.getByRole('link', { name: 'Back' }).waitFor();
+  await bob.says(talk, 'behind');
+  await page.getByText('behind').last().waitFor({ state: 'attached' });
+  await bob.says(talk, 'further behind');
+  await until('(1) Kith', () => page.title());
+  await page.keyboard.press('Escape');
+  await ann.sees('further behind');
+  await until('Kith', () => page.title());
+});
+
+browserTest('the send key can be Ctrl+Enter, and times follow the browser’s locale', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { locale: 'en-US' }), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
+  await ann.page.goto(`${ann.link.url}/#/settings/appearance`);
+  await ann.page.getByLabel('Send with').selectOption('ctrl-enter');
+  await ann.page.goto(`${ann.link.url}/#/c/${talk}`);
+  await ann.field.pressSequentially('one\ntwo');
+  assert.equal(await ann.field.inputValue(), 'one\ntwo');
+  await ann.field.press('Control+Enter');
+  await ann.log.getByText(/^\d+:\d\d\s[AP]M$/).waitFor();
+});
