@@ -23,6 +23,7 @@ import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
 import { closeSheetOnBack, SheetHost } from './ui/sheet.tsx';
 import { unlockAudio } from './ui/tones.ts';
+import { hasPlayed } from './store/playback.ts';
 import { ownSanctions } from './store/sanctions.ts';
 import { StatusBanner, Toast } from './components/banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
@@ -34,7 +35,7 @@ import { unreadPersonNotices } from './store/person-notices.ts';
 import { incomingFriendRequests } from './store/pending-friends.ts';
 import './ui/appearance.ts';
 import './identity/legal/export-state.ts';
-import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
+import { readRoute, route, toAsk, toLastChat, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { startSession } from './identity/accounts/start-session.ts';
@@ -56,6 +57,7 @@ function App() {
     <>
       <StatusBanner />
       {callsLoaded.value && <Lazy load={() => import('./messaging/calls/ui/host.tsx')} name="CallHost" quiet />}
+      {hasPlayed.value && <Lazy load={() => import('./messaging/files/player-bar.tsx')} name="PlayerBar" quiet />}
       {ownSanctions.value[0] && (
         <Lazy load={() => import('./moderation/sanctions/notice.tsx')} name="SanctionNotice" quiet />
       )}
@@ -126,7 +128,7 @@ function NavRail() {
       <a href="#/" class="home" aria-label={appName}>
         <Logo />
       </a>
-      <a class="rail-link" href="#/" aria-current={here(inChats)}>
+      <a class="rail-link" href={inChats ? '#/' : toLastChat()} aria-current={here(inChats)}>
         <Icon name="chats" />
         <span>{t.chats}</span>
         {waiting > 0 && (

@@ -65,6 +65,15 @@ addEventListener('click', (e) => {
 
 export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') =>
   `#/c/${conversation}${further ? `/${further}` : ''}`;
+
+let lastChat: number | undefined;
+route.subscribe((at) => {
+  if (at.at === 'chat') lastChat = at.link ? undefined : at.conversation;
+  else if (['chats', 'public', 'invite'].includes(at.at)) lastChat = undefined;
+});
+
+/** toLastChat returns the URL of the chat that was open when the user left the Chats tab, or else of the list. */
+export const toLastChat = () => (lastChat ? toChat(lastChat) : '#/');
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 /** toUsername returns the URL of the user or public chat with a username. */
 export const toUsername = (username: string) => `#/@${username}`;

@@ -5,6 +5,7 @@ import { navigate, route, toAsk, toChat, toStaff, toTribe } from './route.ts';
 import { showsResults, focusSearch } from './store/search.ts';
 import { chats } from './store/state.ts';
 import { acceptsText, redirectTyping } from './ui/keyboard.ts';
+import { isBehindPanel } from './ui/side-panel.tsx';
 
 export function handleShortcut(event: KeyboardEvent) {
   if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement)
@@ -17,13 +18,21 @@ export function handleShortcut(event: KeyboardEvent) {
   act();
 }
 
-function actionOf({ key, altKey, ctrlKey, metaKey }: KeyboardEvent): (() => unknown) | undefined {
+function actionOf({ key, code, altKey, ctrlKey, metaKey, shiftKey }: KeyboardEvent): (() => unknown) | undefined {
   if ((metaKey || ctrlKey) && key === 'k') return focusSearch;
+  if ((metaKey || ctrlKey) && code === 'KeyF' && !altKey && !shiftKey) return chatSearchAction();
   if ((metaKey || ctrlKey) && key === '/') return openShortcuts;
   if (key === '?' && !acceptsText(document.activeElement!)) return openShortcuts;
   if (altKey && key === 'ArrowDown') return () => step(1);
   if (altKey && key === 'ArrowUp') return () => step(-1);
   return key === 'Escape' ? back : undefined;
+}
+
+/** chatSearchAction leaves Ctrl+F to the browser if no chat is visible, or if its search bar already has the focus. */
+function chatSearchAction() {
+  const button = document.querySelector<HTMLElement>('[aria-keyshortcuts~="Control+F"]');
+  if (!button || isBehindPanel(button) || document.activeElement!.closest('.chat-search')) return undefined;
+  return () => button.click();
 }
 
 /** step opens the next (1) or previous (-1) chat in the list. */

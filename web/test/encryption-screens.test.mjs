@@ -65,7 +65,9 @@ browserTest(
     await choosesInChatMenu(ann, 'Mute');
     await ann.page.getByRole('menuitem').last().click();
     await button(ann.page, 'Search in this chat').click();
-    await ann.search.fill('canary');
+    await ann.page.getByRole('searchbox', { name: 'Search in this chat' }).fill('canary');
+    await ann.page.getByText('1 of 1').waitFor();
+    await button(ann.page, 'Show as list').click();
     await ann.chats.getByRole('link', { name: 'canary at' }).waitFor();
     await button(ann.page, 'Close search').click();
 
@@ -164,7 +166,7 @@ browserTest(
     const saved = await downloads(bob, () => button(bob.log, /page\.html/).click());
     assert.deepEqual(saved, { name: page.name, buffer: page.buffer });
     await button(bob.log, 'Play').click();
-    await until(2, () => bob.log.locator('audio').evaluate((audio) => audio.duration));
+    await until('2', () => bob.log.getByRole('slider').getAttribute('max'));
   },
 );
 

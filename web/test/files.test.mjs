@@ -152,8 +152,8 @@ browserTest(
     await bob.page.evaluate((to) => {
       location.hash = to;
     }, `#/c/${talk}/details`);
-    await bob.page.getByRole('link', { name: 'Files' }).click();
-    await until(1, () => button(bob.page.getByRole('region', { name: 'Files' }), 'Photo').count());
+    await bob.page.getByRole('link', { name: 'Shared media' }).click();
+    await until(1, () => button(bob.page.getByRole('region', { name: 'Shared media' }), 'Photo').count());
     await hasNoBarrier(bob);
     assert.equal(await blobsKept(ann), 0);
   },

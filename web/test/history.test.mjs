@@ -138,7 +138,7 @@ for (const [count, where] of [
 const goToNewest = (person) => person.page.getByRole('button', { name: /new message|Go to latest message/ }).click();
 
 /** isInView reports whether a text is inside the viewport. */
-async function isInView(person, text) {
+export async function isInView(person, text) {
   const box = await person.log
     .getByText(text, { exact: true })
     .last()

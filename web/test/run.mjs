@@ -10,6 +10,7 @@ import './demo.test.mjs';
 import './cluster.test.mjs';
 import './calls.test.mjs';
 import './history.test.mjs';
+import './reading.test.mjs';
 import './budget.test.mjs';
 import './accounts.test.mjs';
 import './service-messages.test.mjs';

@@ -70,6 +70,7 @@ async function showSecretChat(ann, bob, capture) {
   await capture(bob, 'safety-number');
   await confirms(bob, 'Close');
   await button(ann.page, 'Search in this chat').click();
+  await button(ann.page, 'Show as list').click();
   await ann.search.fill('door');
   await ann.chats.getByRole('link', { name: 'door' }).waitFor();
   await goes(ann, '#/');

@@ -77,6 +77,7 @@ browserTest(
     await indexed(ann, 'kayak', 46);
 
     await ann.page.getByRole('button', { name: 'Search in this chat' }).click();
+    await ann.page.getByRole('button', { name: 'Show as list' }).click();
     await ann.search.fill('kayak');
     await until(45, async () => {
       await ann.chats.getByRole('link').last().focus();

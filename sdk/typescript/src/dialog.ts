@@ -22,6 +22,10 @@ const mentions = ({ content, forwarded }: MessageSent, user: string, group: bool
     (e) => (e.type === 'mention' && e.value === user) || (group && e.type === 'mention_all'),
   );
 
+/** countsAsMention reports whether a message adds to a user's unread mentions. In a group, so does a reply to them. */
+export const countsAsMention = (body: MessageSent, user: string, group: boolean) =>
+  Boolean(mentions(body, user, group) || (group && body.replied_by === user && !body.generated));
+
 /** isMissedCall reports whether a call ended before anyone answered or declined it. */
 export const isMissedCall = ({ outcome }: CallRecord = {}) =>
   outcome === 'MISSED' || outcome === 'CANCELED' || outcome === 'BUSY';
@@ -65,9 +69,7 @@ function applyToState(state: DialogState, event: Event, me: string, group: boole
         last: event,
         ...(state.peer_read && { peer_read: event.seq }),
         unread: (state.unread ?? 0) + (canBeUnread(event.body) ? 1 : 0),
-        mentions:
-          (state.mentions ?? 0) +
-          (mentions(event.body, me, group) || (group && event.body.replied_by === me && !event.body.generated) ? 1 : 0),
+        mentions: (state.mentions ?? 0) + (countsAsMention(event.body, me, group) ? 1 : 0),
       };
     case 'MessageEdited':
       return last?.seq === event.body.seq && event.body.message

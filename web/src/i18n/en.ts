@@ -29,6 +29,8 @@ export const en = {
   save: 'Save',
   more: 'More',
   copy: 'Copy',
+  copyLink: 'Copy link',
+  linkCopied: 'Link copied.',
   today: 'Today',
   yesterday: 'Yesterday',
 
@@ -118,6 +120,14 @@ export const en = {
   messages: 'Messages',
   newMessages: plural('en', { one: '# new message', other: '# new messages' }),
   toNewest: 'Go to latest message',
+  jumpToDate: 'Jump to date',
+  calendar: { previous: 'Previous month', next: 'Next month', month: 'Month', year: 'Year' },
+  noMessagesOn: (day: string) => `No messages on ${day}.`,
+  showingNearest: 'Showing the nearest message.',
+  nextMention: (n: number) => `Go to next mention (${n} unread)`,
+  noMoreMentions: 'No more unread mentions.',
+  messageNotFound: 'This message was deleted, or you don’t have access to it.',
+  joinToSeeMessage: 'Only members can see this message.',
 
   // New chat
   newChatTitle: 'New chat',
@@ -172,6 +182,7 @@ export const en = {
   forwardedFrom: (name: string) => `Forwarded from ${name}`,
   reacted: (emoji: string, n: number) => `${emoji}, ${n}`,
   reactWith: (emoji: string) => `React with ${emoji}`,
+  addReaction: 'Add reaction',
   others: plural('en', { one: '# other', other: '# others' }),
 
   // Files and polls
@@ -181,6 +192,7 @@ export const en = {
   dropHere: 'Drop files to send',
   sendOriginal: 'Send original',
   files: 'Files',
+  sharedMedia: 'Shared media',
   event: 'Event',
   poll: 'Poll',
   anonymousPoll: 'Anonymous poll',
@@ -388,6 +400,7 @@ export const en = {
   sendKey: 'Send with',
   shortcuts: {
     search: 'Search',
+    searchChat: 'Search in this chat',
     nextChat: 'Next or previous chat',
     back: 'Go back',
     move: 'Move through lists, menus and messages',

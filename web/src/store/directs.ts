@@ -26,14 +26,15 @@ export async function openDirect(user: string, via = here()) {
   await openSoon(call('Directs.Open', { user_id: user, conversation_id: via }));
 }
 
-/** openSoon navigates to a newly created chat once it appears in the chat list. */
+/** openSoon navigates to a newly created chat once it appears in the chat list, unless the user has moved on. */
 export async function openSoon(reply: Promise<{ conversation_id?: number }>) {
+  const from = location.hash;
   try {
     const { conversation_id = 0 } = await reply;
     scheduleSync();
     const stop = effect(() => {
       if (!dialogs.value.has(conversation_id)) return;
-      navigate(toChat(conversation_id));
+      if (location.hash === from) navigate(toChat(conversation_id));
       queueMicrotask(() => stop());
     });
   } catch (e) {

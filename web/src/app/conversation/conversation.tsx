@@ -22,7 +22,8 @@ import { UserBadge } from '../../ui/badge.tsx';
 import { presenceLabel } from '../../store/presence.ts';
 import { toChat } from '../../route.ts';
 import { useLimitedIn } from '../../store/sanctions.ts';
-import { searchIn } from '../../store/search.ts';
+import { chatSearch, openChatSearch } from '../../store/chat-search.ts';
+import { showsResults } from '../../store/search.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../../components/loaders/translate.ts';
 import { may } from '../../store/permissions.ts';
@@ -66,13 +67,19 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           </span>
         </a>
         {callsEnabled.value && <Lazy load={loadChatCalls} name="CallButtons" props={{ dialog: d }} quiet />}
-        <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}>
+        <button
+          class="icon"
+          aria-label={t.searchHere}
+          aria-keyshortcuts="Control+F Meta+F"
+          onClick={() => openChatSearch(conversation)}
+        >
           <Icon name="search" />
         </button>
         <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
           <Icon name="more" />
         </button>
       </header>
+      <Search conversation={conversation} seq={seq} />
       {callsEnabled.value && d.info?.type === 'GROUP' && !d.info.large && (
         <Lazy load={loadChatCalls} name="JoinCallBar" props={{ dialog: d }} quiet />
       )}
@@ -155,6 +162,13 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       )}
     </section>
   );
+}
+
+/** Search renders the chat's search bar, or else marks the words of the chat list's search. */
+function Search(props: { conversation: number; seq?: number }) {
+  const load = () => import('../../messaging/messages/search-bar.tsx');
+  if (chatSearch(props.conversation).value) return <Lazy load={load} name="ChatSearchBar" props={props} quiet />;
+  return showsResults.value ? <Lazy load={load} name="ListSearchMarks" props={props} quiet /> : null;
 }
 
 function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {

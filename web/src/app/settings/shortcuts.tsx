@@ -11,6 +11,7 @@ type Shortcut = keyof typeof t.shortcuts;
 
 const keys = (): Record<Shortcut, string[][]> => ({
   search: [[isMac ? '⌘' : 'Ctrl', 'K']],
+  searchChat: [[isMac ? '⌘' : 'Ctrl', 'F']],
   nextChat: [
     [isMac ? '⌥' : 'Alt', '↓'],
     [isMac ? '⌥' : 'Alt', '↑'],

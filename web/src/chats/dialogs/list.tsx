@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { mayBeSent } from '@kith/sdk/core';
-import { useComputed, useSignal } from '@preact/signals';
+import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';
 import { hasEncryptedChats, loadChatScreens, Lock } from '../../components/loaders/encryption.tsx';
@@ -27,6 +27,7 @@ import { ChatAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
+import { remembered, useScrollMemory } from '../../ui/remembered.ts';
 import { openSheet } from '../../ui/sheet.tsx';
 import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { truncate } from '../../components/text/preview.ts';
@@ -51,14 +52,17 @@ const kinds = {
 type Kind = keyof typeof kinds;
 
 export function Chats() {
-  const tab = useSignal<Kind | number>('all'); // A built-in filter or a folder ID.
-  const chosen = useSignal<Extract<Folder, 'chats' | 'archive' | 'requests'>>('chats');
+  const tab = remembered<Kind | number>('chats tab', 'all'); // A built-in filter or a folder ID.
+  const chosen = remembered<Extract<Folder, 'chats' | 'archive' | 'requests'>>('chats place', 'chats');
   const sizes = {
     chats: chats.value.length,
     archive: archived.value.length,
     requests: requests.value.length + invitations.value.length,
   };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // Leave a folder when it becomes empty.
+  useEffect(() => {
+    chosen.value = place; // Otherwise, the next request would reopen the folder.
+  }, [place]);
   const folders = (place === 'chats' && folderList.value.folders) || [];
   const folder = folders.find((f) => f.folder_id === tab.value);
   const tabs: Kind[] = folders.length ? ['all'] : (Object.keys(kinds) as Kind[]); // Folders replace the built-in filters.
@@ -68,6 +72,9 @@ export function Chats() {
     : folder
       ? chatsIn(folder)
       : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind]);
+  const list = useScrollMemory(
+    showsResults.value ? `search ${searchText.value} ${JSON.stringify(filters.value)}` : `${place} ${tab.value}`,
+  );
   const toArchive = place === 'chats' && !showsResults.value && !folder && kind === 'all' && sizes.archive > 0;
   return (
     <section class="side" aria-label={t.chats}>
@@ -129,7 +136,7 @@ export function Chats() {
         />
       )}
       {shown.length || toArchive || place === 'requests' || showsResults.value ? (
-        <ul class="dialogs scroll" key={showsResults.value} {...rovingTabIndex}>
+        <ul class="dialogs scroll" key={showsResults.value} ref={list} {...rovingTabIndex}>
           {place === 'requests' && !showsResults.value && (
             <Lazy load={() => import('../groups/invitation-list.tsx')} name="Invitations" />
           )}

@@ -190,13 +190,9 @@ const leave = (event: { currentTarget: HTMLAnchorElement }) => {
   left = event.currentTarget.hash;
 };
 
-/**
- * usePlace scrolls to the top for each new query, and refocuses the last opened result when the user
- * navigates back.
- */
+/** usePlace refocuses the last opened result when the user navigates back. */
 function usePlace() {
   const back = route.value.at === 'chats';
-  useLayoutEffect(() => document.querySelector('ul.dialogs')?.scrollTo(0, 0), [searchText.value, filters.value]);
   useLayoutEffect(() => {
     if (!back || !left) return;
     document.querySelector<HTMLElement>(`.dialogs [href="${left}"]`)?.focus();

@@ -8,8 +8,9 @@ import { panelCoversChat } from '../../ui/side-panel.tsx';
 import { useAutoDelete } from '../../components/autodelete.ts';
 import { callsEnabled, loadChatCalls } from '../../components/loaders/calls.ts';
 import { navigate, toChat } from '../../route.ts';
+import { openChatSearch } from '../../store/chat-search.ts';
 import { searchIn } from '../../store/search.ts';
-import { moderates, type Dialog } from '../../store/dialog.ts';
+import { isAssistant, moderates, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
 
@@ -18,7 +19,9 @@ export function ChatActions({ dialog }: { dialog: Dialog }) {
   const conversation = dialog.conversation_id!;
   const search = () => {
     if (panelCoversChat()) navigate(toChat(conversation));
-    searchIn(conversation);
+    if (dialog.info?.page_of || isAssistant(dialog.peer))
+      searchIn(conversation); // These screens have no search bar.
+    else requestAnimationFrame(() => openChatSearch(conversation)); // A covered field cannot take the focus.
   };
   return (
     <div class="chat-actions">
@@ -44,7 +47,7 @@ export const Files = ({ dialog: d }: { dialog: Dialog }) =>
   d.side === 'ASKED' ? null : (
     <li>
       <a href={toChat(d.conversation_id!, 'files')}>
-        <span class="grow">{t.files}</span>
+        <span class="grow">{t.sharedMedia}</span>
         <span class="value">
           <Icon name="next" small />
         </span>

@@ -132,6 +132,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
                 </button>
               </p>
             )}
+            {'seq' in route.value && route.value.seq && <p class="small soft">{t.joinToSeeMessage}</p>}
             {controls}
             <a class="button plain" href="#/">
               {t.backToChats}

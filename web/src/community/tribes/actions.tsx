@@ -16,6 +16,7 @@ import type { Message } from '@kith/sdk/log';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { dialog, me } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
+import { copyUrl } from '../../components/copy-link.tsx';
 import { samePost } from '../../store/tribe-activity.ts';
 import { favourites } from './state.ts';
 import { toList, toPost, type Rights } from './common.tsx';
@@ -254,9 +255,7 @@ export function sanctions(conversation: number, user: string | undefined, rights
  * supports link previews in other apps.
  */
 export const copyLink = (to: string, onWeb?: boolean) =>
-  void navigator.clipboard.writeText(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`).then(() => {
-    lastError.value = strings.linkCopied;
-  });
+  void copyUrl(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`);
 
 /**
  * shareMenu opens a post's Share menu. It shares a link, never a copy, so the server checks each
@@ -284,7 +283,7 @@ export function shareMenu(
             openSheet(() => <ChatPicker title={strings.sendToChat} action={t.send} done={send} />),
           ),
       },
-      { icon: 'hook', name: strings.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
+      { icon: 'hook', name: t.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
     ],
     readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{strings.onlyItsReaders}</p>,
     back,

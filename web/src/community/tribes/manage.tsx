@@ -108,7 +108,7 @@ export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
     strings.thisTribe,
     [
       { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
-      { icon: 'hook', name: strings.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
+      { icon: 'hook', name: t.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
       d && muteItem(d, at, back),
       tribe.role !== 'OWNER' && { icon: 'flag', name: strings.reportTribe, act: () => reportTribe(tribe) },
       tribe.role !== 'OWNER' && { icon: 'out', name: strings.leave, bad: true, act: () => leave(tribe) },

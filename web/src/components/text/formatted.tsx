@@ -77,6 +77,12 @@ export function confirmLink(url: string) {
   confirm(t.openLinkQuestion, address, t.openLink, () => open(url, '_blank', 'noopener,noreferrer'), undefined, 'main');
 }
 
+/** isMessageLink reports whether a URL leads to a message on this server, and can open without a page load. */
+function isMessageLink(url: string): boolean {
+  const page = location.origin + location.pathname;
+  return url.startsWith(page) && /^#\/c\/\d+\/\d/.test(url.slice(page.length));
+}
+
 /**
  * TextLink asks before it opens a URL that differs from its text. If the text imitates another host, the
  * real one is shown next to it. `dir` isolates the link from bidi overrides in the surrounding text.
@@ -86,10 +92,11 @@ export function TextLink({ url, text, children }: { url: string; text: string; c
   const host = hostOf(url);
   const imitates = host && !matchesHost(text, host) && findLinks(text).length > 0;
   const same = [text, `https://${text}`, `mailto:${text}`].includes(url) && (!host || matchesHost(text, host));
+  const target = isMessageLink(url) ? undefined : '_blank';
   const ask = same ? undefined : (e: MouseEvent) => confirmOpening(e, url);
   return (
     <>
-      <a href={url} dir="auto" tabIndex={-1} target="_blank" rel="noopener noreferrer" onClick={ask} onAuxClick={ask}>
+      <a href={url} dir="auto" tabIndex={-1} target={target} rel="noopener noreferrer" onClick={ask} onAuxClick={ask}>
         {children}
       </a>
       {imitates && (

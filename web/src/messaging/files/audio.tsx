@@ -1,16 +1,14 @@
-// The player for music and other audio files. It requests nothing until the user presses Play.
+// The controls of music and other audio files. Nothing is requested until the user presses Play. See player.ts.
 
 import { useSignal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
 import type { Content } from '@kith/sdk/types';
 import { formatBytes, t } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { formatPlayTime } from '../../i18n/play-time.ts';
-import { pauseOthers } from './common.tsx';
 import { Document, Name } from './document.tsx';
 import { attachmentPlace, download, isFinal, toFileError, type FileError } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
-import { play } from './stream.ts';
+import { seek, toggle, useProgress } from './player.ts';
 import { strings } from './strings.ts';
 
 export const isAudioFile = (content: Content) => content.file?.media?.mime?.startsWith('audio/');
@@ -19,65 +17,48 @@ export function AudioFile(props: AttachmentProps & { stop?: boolean }) {
   const { name, media, audio: tags } = props.content.file!;
   const title = [tags?.performer, tags?.title || name || t.file].filter(Boolean).join(' – ');
   const place = attachmentPlace(media!.ref, props.conversation, props.message!);
-  const audio = useRef<HTMLAudioElement>(null);
-  const stopStreaming = useRef<() => void>(undefined);
-  const error = useSignal<FileError | undefined>(undefined);
-  const state = useSignal({ paused: true, currentTime: 0, duration: NaN });
-  useEffect(() => () => stopStreaming.current?.(), []);
-  if (error.value === 'unplayable') return <Document {...props} />;
+  const track = { place, message: props.message!, title };
+  const { playing, position, duration = 0, error: playError } = useProgress(track);
+  const downloadError = useSignal<FileError | undefined>(undefined);
+  const error = playError ?? downloadError.value;
+  if (error === 'unplayable') return <Document {...props} />;
 
-  const { paused, currentTime, duration } = state.value;
-  const setError = (why?: FileError) => {
-    error.value = why;
-  };
-  const update = ({ currentTarget: { paused, currentTime, duration } }: { currentTarget: HTMLAudioElement }) => {
-    state.value = { paused, currentTime, duration };
-  };
-  const toggle = () => {
-    if (!paused) return audio.current!.pause();
-    stopStreaming.current ??= play(audio.current!, place, setError);
-    pauseOthers(audio.current!);
-    audio.current!.play().catch(() => {}); // Rejects when the source is set. Playback then starts by itself.
-  };
+  const save = () =>
+    download(place, name).catch((e) => {
+      downloadError.value = toFileError(e);
+    });
   const summary = `${tags?.duration_ms ? `${formatPlayTime(tags.duration_ms)} · ` : ''}${formatBytes(media!.bytes ?? 0)}`;
   const tabIndex = props.stop ? 0 : -1;
-  const [elapsed, total] = [formatPlayTime(currentTime * 1000), formatPlayTime(duration * 1000)];
+  const [elapsed, total] = [formatPlayTime(position), formatPlayTime(duration)];
   return (
     <div class="line audio" role="group" aria-label={title}>
-      <audio ref={audio} onPlay={update} onPause={update} onTimeUpdate={update} onDurationChange={update} />
       <button
         class="sign"
         tabIndex={tabIndex}
-        disabled={isFinal(error.value)}
-        aria-label={paused ? strings.play : strings.pause}
-        onClick={toggle}
+        disabled={isFinal(error)}
+        aria-label={playing ? strings.pause : strings.play}
+        onClick={() => toggle(track)}
       >
-        <Icon name={paused ? 'play' : 'pause'} />
+        <Icon name={playing ? 'pause' : 'play'} />
       </button>
-      <button
-        class="title"
-        tabIndex={tabIndex}
-        onClick={() => download(place, name).catch((e) => setError(toFileError(e)))}
-      >
+      <button class="title" tabIndex={tabIndex} onClick={save}>
         <span class="sr">{strings.download}: </span>
         <Name name={title} />
       </button>
-      {error.value || !Number.isFinite(duration) ? (
-        <span class="message-stack truncate num">{error.value ? strings.troubles[error.value] : summary}</span>
+      {error || !duration ? (
+        <span class="message-stack truncate num">{error ? strings.troubles[error] : summary}</span>
       ) : (
         <span class="message-stack num">
           {elapsed}
           <input
             type="range"
             tabIndex={tabIndex}
-            max={duration}
+            max={duration / 1000}
             step="any"
-            value={currentTime}
+            value={position / 1000}
             aria-label={strings.position}
             aria-valuetext={strings.partOf(elapsed, total)}
-            onInput={(e) => {
-              audio.current!.currentTime = e.currentTarget.valueAsNumber;
-            }}
+            onInput={(e) => seek(track, e.currentTarget.valueAsNumber * 1000)}
           />
         </span>
       )}

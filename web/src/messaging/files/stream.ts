@@ -13,7 +13,7 @@ const hopeless = 3;
 
 /** play starts playback with automatic recovery, and returns a function that stops it. */
 export function play(media: HTMLMediaElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
-  if (isEncryptedFile(place.ref)) return playDecrypted(media, place, tell);
+  if (isEncryptedFile(place.ref)) return playWhole(media, place, tell);
   const stop = new AbortController();
   const on = (types: string, act: () => void) => {
     for (const type of types.split(' ')) media.addEventListener(type, act, { signal: stop.signal });
@@ -73,8 +73,8 @@ export function play(media: HTMLMediaElement, place: FilePlace, tell: (why?: Fil
   };
 }
 
-/** playDecrypted is like play for an encrypted file, which must be downloaded and checked in full first. */
-function playDecrypted(media: HTMLMediaElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
+/** playWhole is like play, but downloads the file first. An encrypted file must be checked in full before it plays. */
+export function playWhole(media: HTMLMediaElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
   const stop = new AbortController();
   let entry: Entry | undefined;
   let [failures, timer] = [0, 0];

@@ -10,8 +10,8 @@ import { openRemind } from '../../components/loaders/catchup.ts';
 import { captionOf } from '../../store/message-content.ts';
 import { isSecret } from '../../store/encryption.ts';
 import { reportMessage } from '../../components/loaders/cases.ts';
-import { Icon } from '../../ui/icons.tsx';
-import { closeMenu, openMenu, type MenuItem } from '../../ui/menu.tsx';
+import { copyUrl } from '../../components/copy-link.tsx';
+import { openMenu, type MenuItem } from '../../ui/menu.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { openPerson } from '../../components/loaders/profiles.tsx';
 import { t } from '../../i18n/index.ts';
@@ -24,17 +24,15 @@ import {
 } from '../../components/loaders/translate.ts';
 import { toggleSelected } from './selection.ts';
 import { replyTo, edit, editable } from './composer.tsx';
-import { pickEmoji } from './pick-emoji.ts';
+import { messageLink } from './link.ts';
+import { canReact, canReply, QuickReactions } from './quick-actions.tsx';
 import { forwardable, openForward } from './forward.ts';
 import { revocable } from '../../store/message-limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
 import { isOver, isPoll, pollState } from './polls.ts';
-import { hasReactions, react } from './reactions.tsx';
+import { hasReactions } from './reactions.tsx';
 import { may } from '../../store/permissions.ts';
 import { openParticipants } from './open-participants.ts';
-
-/** The quick reactions at the top of the menu. */
-const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
 export function messageMenu(event: Event, d: Dialog, message: Message) {
   const conversation = d.conversation_id!;
@@ -44,9 +42,11 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const pinned = isPinned(conversation, seq);
   const kept = d.info?.protected;
   const encrypted = isEncrypted(conversation);
+  const link = messageLink(d, seq);
   const items: (MenuItem | false | undefined)[] = [
-    may(d, 'send') && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
+    canReply(d) && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
+    link && { icon: 'link', name: t.copyLink, act: () => void copyUrl(link) },
     !kept &&
       !encrypted &&
       forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
@@ -142,33 +142,10 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     },
   ].map((i) => i || undefined) as (MenuItem | undefined)[];
   if (d.visitor) {
-    const allowed = items.filter((i) => i && ['copy', 'people', 'flag'].includes(i.icon));
+    const allowed = items.filter((i) => i && ['copy', 'link', 'people', 'flag'].includes(i.icon));
     return allowed.length ? openMenu(event, t.messageMenu, allowed) : undefined;
   }
-  if (isService(d)) return openMenu(event, t.messageMenu, items);
-  openMenu(
-    event,
-    t.messageMenu,
-    items,
-    <div class="quick">
-      {quick.map((emoji, i) => (
-        <button
-          key={emoji}
-          data-item={i ? undefined : true}
-          aria-label={t.reactWith(emoji)}
-          onClick={() => {
-            closeMenu();
-            react(conversation, seq, emoji);
-          }}
-        >
-          {emoji}
-        </button>
-      ))}
-      <button aria-label={t.moreEmoji} onClick={(e) => void pickEmoji(e, (emoji) => react(conversation, seq, emoji))}>
-        <Icon name="down" />
-      </button>
-    </div>,
-  );
+  openMenu(event, t.messageMenu, items, canReact(d) && <QuickReactions dialog={d} message={message} />);
 }
 
 /** Server limits on group size and message age (in ms) for listing who read a message. */

@@ -1,5 +1,6 @@
 // Renders a message bubble.
 
+import { useState } from 'preact/hooks';
 import { mayBeSent } from '@kith/sdk/core';
 import { connected as online } from '../../api/socket.ts';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
@@ -33,6 +34,7 @@ import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { previewText } from '../../components/text/preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
+import { HoverActions } from './quick-actions.tsx';
 import { Reactions } from './reactions.tsx';
 import { hostOf, maskSpoilers } from '../../components/text/spans.ts';
 import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
@@ -46,6 +48,7 @@ interface BubbleProps {
 
 export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
   const conversation = d.conversation_id!;
+  const [isHovered, setHovered] = useState(false); // Buttons in every message would slow down opening a chat.
   const edit =
     message.by === me.value && pending('Messages.Edit', conversation).findLast((s) => s.request.seq === message.seq);
   const body = edit ? { ...message.body, content: edit.request.content, edited_at: edit.at } : message.body;
@@ -81,6 +84,8 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       data-seq={message.seq}
       tabIndex={-1}
       data-item
+      onPointerEnter={(e) => setHovered(e.pointerType === 'mouse')}
+      onPointerLeave={() => setHovered(false)}
       {...opens(open)}
       {...selectionHandlers(conversation, message)}
     >
@@ -210,6 +215,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         />
       )}
       <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
+      {isHovered && <HoverActions dialog={d} message={message} />}
     </div>
   );
 }

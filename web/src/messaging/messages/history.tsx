@@ -20,7 +20,10 @@ import { modalCount } from '../../ui/sheet.tsx';
 import { panelCoversChat } from '../../ui/side-panel.tsx';
 import { route } from '../../route.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
+import { isEncrypted } from '../../store/encrypted.ts';
+import { FloatingDate } from './dates.tsx';
 import { MessageGroups } from './message-groups.tsx';
+import { useGestures } from './quick-actions.tsx';
 import { HistoryView } from './view.ts';
 
 export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
@@ -47,7 +50,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   void [connected.value, catchingUp.value, modalCount.value, panelCoversChat()]; // Subscribe, so that changes rerun view.settle().
   const seqs = rows.map((m) => m.seq);
   useEffect(() => reactions.keepLoaded(conversation, () => seqs), [conversation, seqs.join()]);
+  useGestures(box, d, rows);
   const [past, unread] = [view.past.value, d.state?.unread ?? 0];
+  const mayHaveMentions = isEncrypted(conversation) ? unread > 0 && !d.peer : Boolean(d.state?.mentions);
   return (
     <div class="history">
       <div
@@ -80,9 +85,18 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
           )}
         </ol>
       </div>
+      <FloatingDate conversation={conversation} scrolledTo={view.scrolledTo} />
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}
       {/* biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons */}
       <div class="jump-buttons" onClick={() => box.current!.focus({ preventScroll: true })}>
+        {mayHaveMentions && (
+          <Lazy
+            load={() => import('./mention-button.tsx')}
+            name="MentionButton"
+            props={{ dialog: d, jump: (to: number) => view.jump(to) }}
+            quiet
+          />
+        )}
         {past && <JumpButton to="up" unread={unread} go={() => view.up()} />}
         {view.far.value && <JumpButton to="down" unread={past ? 0 : unread} go={() => view.down()} />}
       </div>

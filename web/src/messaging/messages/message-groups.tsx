@@ -17,8 +17,9 @@ import { isGroupOrChannel } from './activity.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { openPerson } from '../../components/loaders/profiles.tsx';
-import { formatDate, sameDay, t } from '../../i18n/index.ts';
+import { sameDay, t } from '../../i18n/index.ts';
 import { Bubble, UnsentMessage } from './bubble.tsx';
+import { DateButton } from './dates.tsx';
 
 const pause = 5 * 60_000;
 /** Minimum number of unread messages for offering a summary. This is more than fits on one screen. */
@@ -56,7 +57,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
     if (!sameDay(lastAt, at))
       out.push(
         <li class="day" key={`day ${seq}`}>
-          <time dateTime={new Date(at).toISOString().slice(0, 10)}>{formatDate(at)}</time>
+          <DateButton conversation={d.conversation_id!} at={at} />
         </li>,
       );
     lastAt = at;

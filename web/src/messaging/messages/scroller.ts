@@ -24,6 +24,8 @@ export class Scroller {
   atEnd = true;
   /** The seq of the first visible message, or 0 if there is none. */
   first = 0;
+  /** The y coordinate of the first visible message in the browser window, in px. */
+  firstTop = 0;
   /** scrollTop, scrollHeight, clientHeight and the anchors, as of the last call to look. */
   private was = { top: -1, height: 0, sight: 0, places: [] as ScrollAnchor[] };
 
@@ -43,11 +45,15 @@ export class Scroller {
     this.was = { ...this.was, top: -1, places: [] };
   }
 
-  /** keep scrolls to `target`, or restores the user's position if it is null. */
-  keep(target: HTMLElement | null) {
+  /**
+   * keep scrolls `target` to the y coordinate `top`, or by default into the upper part of the viewport. If `target`
+   * is null, it restores the user's position.
+   */
+  keep(target: HTMLElement | null, top?: number) {
     const { box, was } = this;
     if (target)
-      box.scrollTop += target.getBoundingClientRect().top - box.getBoundingClientRect().top - box.clientHeight / 4;
+      box.scrollTop +=
+        target.getBoundingClientRect().top - (top ?? box.getBoundingClientRect().top + box.clientHeight / 4);
     else if (this.atEnd && !this.hasLeftEnd()) box.scrollTop = box.scrollHeight;
     else {
       const moved = this.moved();
@@ -104,6 +110,7 @@ export class Scroller {
       places.push({ seq: Number(el.dataset.seq ?? 0), top: r.top + box.scrollTop, height: r.height, sliver });
     }
     this.first = places[0]?.seq ?? 0;
+    this.firstTop = (places[0]?.top ?? 0) - box.scrollTop;
     this.atEnd = atNow && this.below() < nearEnd;
     this.was = { top: box.scrollTop, height: box.scrollHeight, sight: box.clientHeight, places };
     return {

@@ -15,6 +15,7 @@ import {
   type Message,
 } from '@kith/sdk/log';
 import { lastError } from '../../store/outbox.ts';
+import { pendingMessages } from '../../store/pending-messages.ts';
 import { dialog, log, me } from '../../store/state.ts';
 import { catchingUp, type DetachedLog } from '../../store/sync.ts';
 import { serverNow } from '../../store/time.ts';
@@ -56,6 +57,20 @@ const returns = ['focus', 'visibilitychange'];
 /** Keyframes that highlight a message after a jump. */
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
 
+/** openViews has the mounted view of each conversation. */
+export const openViews = new Map<number, HistoryView>();
+
+/** Position is where the user left a conversation. */
+interface Position {
+  seq: number; // The first visible message.
+  top: number; // See Scroller.firstTop.
+  head: number; // The conversation's latest seq.
+  written: number; // The time of the user's latest pending message.
+}
+
+/** positions has no entry for a conversation that the user left at its end. */
+const positions = new Map<number, Position>();
+
 export class HistoryView {
   /**
    * `far` is true when the latest message is well out of view. `past` is true when there are unread
@@ -63,6 +78,8 @@ export class HistoryView {
    */
   readonly far = signal(false);
   readonly past = signal(false);
+  /** `scrolledTo` has the time of the first visible message. It changes whenever the user scrolls. */
+  readonly scrolledTo = signal<{ at: number } | undefined>(undefined);
   fresh?: UnreadRange;
   readonly conversation: number;
   readonly elsewhere: DetachedLog = signal(undefined);
@@ -72,6 +89,7 @@ export class HistoryView {
   private rows: Message[] = []; // The most recently rendered messages.
   private drawn = false; // True after the first paint.
   private target = 0; // Seq to scroll to once it is rendered.
+  private targetTop?: number; // See Scroller.keep.
   private asking?: object; // Identifies the current fetch; replies to older fetches are ignored.
   private failed = false; // The last fetch failed, so automatic fetches are paused briefly.
   private returning = 0; // Timer for scrolling back to unread messages.
@@ -87,6 +105,7 @@ export class HistoryView {
 
   log = (): Log => this.elsewhere.value ?? log(this.conversation).value;
   atNow = () => !this.elsewhere.value && this.window.value.to === Infinity && !this.lost();
+  element = () => this.page.box;
   private state = () => dialog(this.conversation)?.state ?? {};
   private unread = () => firstUnread(this.log(), this.state(), me.value, this.reader.passed);
   private redraw() {
@@ -124,11 +143,12 @@ export class HistoryView {
 
   /**
    * begin attaches the view to its scroll container and returns a cleanup function. Unless `linked` is
-   * set, it scrolls to the first unread message.
+   * set, it scrolls to where the user left the chat, or else to the first unread message.
    */
   begin(box: HTMLElement, linked: boolean) {
     this.page.box = box;
-    if (!linked) this.toFresh();
+    openViews.set(this.conversation, this);
+    if (!linked && !this.restorePosition()) this.toFresh();
     const sizes = new ResizeObserver(() => {
       if (this.page.resized()) this.settle();
     });
@@ -152,6 +172,8 @@ export class HistoryView {
       }, othersAfter),
     );
     return () => {
+      this.savePosition();
+      if (openViews.get(this.conversation) === this) openViews.delete(this.conversation);
       this.asking = undefined;
       stop();
       sizes.disconnect();
@@ -159,6 +181,27 @@ export class HistoryView {
       clearTimeout(this.returning);
       for (const event of returns) removeEventListener(event, look);
     };
+  }
+
+  private savePosition() {
+    const { atEnd, first: seq, firstTop: top } = this.page;
+    if (atEnd || !seq) positions.delete(this.conversation);
+    else positions.set(this.conversation, { seq, top, head: this.state().head ?? 0, written: this.written });
+  }
+
+  /** restorePosition returns false if there is no saved position, or if the user has since written to the chat. */
+  private restorePosition(): boolean {
+    const saved = positions.get(this.conversation);
+    if (!saved) return false;
+    const { last } = this.state();
+    const hasSent = last?.by === me.value && last.seq! > saved.head;
+    if (hasSent || pendingMessages(this.conversation).some((m) => m.at > saved.written)) return false;
+    this.moved = true;
+    this.go(saved.seq, screenful(), false, () => {
+      this.targetTop = saved.top;
+      this.visit();
+    });
+    return true;
   }
 
   /** settle updates the window, scroll position and read state after a render or resize. */
@@ -170,7 +213,7 @@ export class HistoryView {
         : { from: rows[0]!.seq, to: rows[max() - 1]!.seq }; // Trim a window that has grown with new messages.
     const scrolled = this.page.scrolled();
     const target = this.page.find(this.target);
-    this.page.keep(target);
+    this.page.keep(target, this.targetTop);
     if (target) this.target = 0;
     this.look(scrolled);
     this.fill();
@@ -181,6 +224,8 @@ export class HistoryView {
     if (!by) return; // This scroll event was caused by settle, not by the user.
     this.moved = true;
     this.look(by);
+    const top = this.rows.find((m) => m.seq === this.page.first);
+    this.scrolledTo.value = top && this.page.box.scrollTop > 0 ? { at: top.at } : undefined;
     this.fill();
   }
 
@@ -293,21 +338,23 @@ export class HistoryView {
 
   /**
    * go scrolls to a message, fetching it if needed, or to the next message if it was deleted. It renders
-   * `neighbours` messages on each side.
+   * `neighbours` messages on each side. It calls `orElse` if there are no messages nearby.
    */
-  private go(seq: number, neighbours: number, userInitiated: boolean, then: () => void) {
+  private go(seq: number, neighbours: number, userInitiated: boolean, then: () => void, orElse?: () => void) {
     const land = () => {
       const rows = messagesOf(this.log());
       const i = Math.min(rows.length - 1, rows.filter((m) => m.seq < seq).length);
       this.asking = undefined;
       this.target = rows[i]!.seq;
+      this.targetTop = undefined;
+      this.scrolledTo.value = undefined;
       this.page.leave(false);
       this.window.value = between(this.log(), i - neighbours, i + neighbours);
       then();
     };
     if (find(this.log(), seq)) return land();
     void this.fetch(seq, userInitiated, (part) => {
-      if (!messagesOf(part).length) return;
+      if (!messagesOf(part).length) return orElse?.();
       this.enter(part);
       land();
     });
@@ -324,13 +371,23 @@ export class HistoryView {
     });
   }
 
-  /** jump scrolls to a linked message and highlights it. */
+  /** jump scrolls to a linked message and highlights it. If the user cannot see that message, a toast says so. */
   jump(seq: number) {
-    this.go(seq, step, true, () => {
-      this.reader = { ...this.reader, is: 'visiting' };
-      this.linked = true;
+    const explain = () => {
+      lastError.value = t.messageNotFound;
+    };
+    const highlight = () => {
+      this.visit();
+      if (!find(this.log(), seq)) explain();
       requestAnimationFrame(() => this.page.find(seq)?.animate(flash, { duration: 1500, easing: 'ease-in' }));
-    });
+    };
+    this.go(seq, step, true, highlight, explain);
+  }
+
+  /** visit keeps the messages above the new position unread. */
+  private visit() {
+    this.reader = { ...this.reader, is: 'visiting' };
+    this.linked = true;
   }
 
   /**

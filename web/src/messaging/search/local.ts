@@ -32,7 +32,7 @@ export function useLocalHits(): readonly FoundMessage[] | undefined {
     if (!wanted) return;
     let current = true;
     const timer = setTimeout(async () => {
-      const found = await search(text, filters.value).catch(() => []);
+      const found = await searchDevice(text, filters.value).catch(() => []);
       if (current) hits.value = found;
     }, debounceMs);
     const stop = onEvent((event) => {
@@ -47,7 +47,8 @@ export function useLocalHits(): readonly FoundMessage[] | undefined {
   return wanted ? hits.value : [];
 }
 
-async function search(text: string, { within, from, kind, when }: Filters): Promise<FoundMessage[]> {
+/** searchDevice returns the matches in encrypted chats, newest first. */
+export async function searchDevice(text: string, { within, from, kind, when }: Filters): Promise<FoundMessage[]> {
   const { since = 0, before = Infinity } = boundsOf(when, serverNow());
   const limit = kind || when ? maxMatches : maxHits;
   const found = await engine.search({ text, conversation_id: within, by: from, limit });

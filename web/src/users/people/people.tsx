@@ -10,6 +10,7 @@ import { peoplePickerSheet } from '../../components/people-picker.tsx';
 import { rovingTabIndex, focusList } from '../../ui/keyboard.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
+import { remembered, useScrollMemory } from '../../ui/remembered.ts';
 import { UserBadge } from '../../ui/badge.tsx';
 import { RequestsButton } from '../../ui/requests.tsx';
 import { Rows } from '../../ui/rows.tsx';
@@ -87,9 +88,10 @@ const find = () =>
 const openAddressBook = async () => openSheet((await import('./address-book.tsx')).AddressBook);
 
 function List({ who }: { who: string }) {
-  const kind = useSignal<Kind>('all');
-  const query = useSignal('');
-  const tag = useSignal('');
+  const kind = remembered<Kind>('people tab', 'all');
+  const query = remembered('people query', '');
+  const tag = remembered('people tag', '');
+  const list = useScrollMemory(`people ${kind.value} ${query.value}`);
   const wanted = kind.value === 'friends' && allTags.value.includes(tag.value) ? tag.value : '';
   useEffect(() => void loadAcquaintances(), []);
   const requests = incomingFriendRequests();
@@ -190,7 +192,7 @@ function List({ who }: { who: string }) {
         />
       )}
       {inRequests || shown.length ? (
-        <ul class="dialogs scroll" {...rovingTabIndex}>
+        <ul class="dialogs scroll" ref={list} {...rovingTabIndex}>
           {inRequests
             ? requests.map((r) => (
                 <li key={r.user_id}>

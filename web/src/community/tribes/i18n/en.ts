@@ -139,8 +139,6 @@ export const en = {
   favourite: 'Favorite',
   postMenu: 'Post options',
   copyText: 'Copy text',
-  copyLink: 'Copy link',
-  linkCopied: 'Link copied.',
   sendToChat: 'Send to a chat',
   shared: plural('en', { one: 'Sent to # chat.', other: 'Sent to # chats.' }),
   onlyItsReaders: 'Only this post’s audience can open it.',

@@ -130,8 +130,6 @@ export const zh: Strings = {
   favourite: '收藏',
   postMenu: '帖子选项',
   copyText: '复制文字',
-  copyLink: '复制链接',
-  linkCopied: '链接已复制。',
   sendToChat: '发送到聊天',
   shared: chinese('已发送到 # 个聊天。'),
   onlyItsReaders: '仅可见范围内的人能打开。',

@@ -37,6 +37,8 @@ export const en = {
   pause: 'Pause',
   position: 'Position',
   speed: (times: string) => `Speed: ${times}`,
+  player: 'Audio player',
+  closePlayer: 'Close player',
 
   // Viewing
   troubles: {
@@ -61,9 +63,10 @@ export const en = {
   reconnecting: 'Reconnecting…',
 
   // Shared files
-  kinds: { media: 'Photos and videos', documents: 'Documents', voice: 'Voice' },
+  kinds: { media: 'Media', documents: 'Files', links: 'Links', voice: 'Voice' },
   noneShared: 'Nothing here yet',
   noneSharedDescription: 'Files shared in this chat will appear here.',
+  noLinksDescription: 'Links shared in this chat will appear here.',
   needsConnection: 'Go online to see files.',
 
   // Storage usage and profile photo

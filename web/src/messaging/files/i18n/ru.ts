@@ -36,6 +36,8 @@ export const ru: Strings = {
   pause: 'Пауза',
   position: 'Позиция',
   speed: (times) => `Скорость: ${times}`,
+  player: 'Аудиоплеер',
+  closePlayer: 'Закрыть плеер',
 
   troubles: {
     checking: 'На проверке…',
@@ -58,9 +60,10 @@ export const ru: Strings = {
   loading: 'Загрузка…',
   reconnecting: 'Соединение…',
 
-  kinds: { media: 'Фото и видео', documents: 'Документы', voice: 'Голосовые' },
+  kinds: { media: 'Медиа', documents: 'Файлы', links: 'Ссылки', voice: 'Голосовые' },
   noneShared: 'Здесь пока пусто',
   noneSharedDescription: 'Здесь появятся файлы из этого чата.',
+  noLinksDescription: 'Здесь появятся ссылки из этого чата.',
   needsConnection: 'Подключитесь к сети, чтобы увидеть файлы.',
 
   yourFiles: 'Загруженные файлы',

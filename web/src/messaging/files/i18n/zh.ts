@@ -36,6 +36,8 @@ export const zh: Strings = {
   pause: '暂停',
   position: '播放位置',
   speed: (times) => `速度：${times}`,
+  player: '音频播放器',
+  closePlayer: '关闭播放器',
 
   troubles: {
     checking: '审核中…',
@@ -58,9 +60,10 @@ export const zh: Strings = {
   loading: '正在加载…',
   reconnecting: '正在重新连接…',
 
-  kinds: { media: '照片和视频', documents: '文档', voice: '语音' },
+  kinds: { media: '照片和视频', documents: '文档', links: '链接', voice: '语音' },
   noneShared: '暂无内容',
   noneSharedDescription: '聊天中的文件将显示在这里。',
+  noLinksDescription: '聊天中的链接将显示在这里。',
   needsConnection: '联网后可查看文件。',
 
   yourFiles: '已上传的文件',

@@ -35,6 +35,12 @@ export const en = {
   inOneChat: 'Search messages',
   inOneChatDescription: 'Enter a keyword, or filter by sender or type. Use "quotes" for an exact match.',
 
+  asList: 'Show as list',
+  older: 'Previous result',
+  newer: 'Next result',
+  position: (n: string, total: string) => `${n} of ${total}`,
+  needsConnection: 'Go online to search.',
+
   often: 'Frequent contacts',
   forget: (name: string) => `Don’t suggest ${name}`,
   suggest: 'Suggest frequent contacts',

@@ -30,6 +30,12 @@ export const ru: Strings = {
   inOneChat: 'Поиск сообщений',
   inOneChatDescription: 'Введите запрос, выберите автора или тип. Для точного поиска используйте "кавычки".',
 
+  asList: 'Показать списком',
+  older: 'Предыдущий результат',
+  newer: 'Следующий результат',
+  position: (n, total) => `${n} из ${total}`,
+  needsConnection: 'Для поиска нужна сеть.',
+
   often: 'Частые контакты',
   forget: (name) => `Не предлагать: ${name}`,
   suggest: 'Предлагать частые контакты',

@@ -26,6 +26,12 @@ export const zh: Strings = {
   inOneChat: '搜索聊天记录',
   inOneChatDescription: '输入关键词，或选择发送者或类型。加上 "引号" 可以精确查找。',
 
+  asList: '以列表显示',
+  older: '上一个结果',
+  newer: '下一个结果',
+  position: (n, total) => `${n} / ${total}`,
+  needsConnection: '联网后才能搜索。',
+
   often: '常用联系人',
   forget: (name) => `不再推荐${name}`,
   suggest: '推荐常用联系人',

@@ -1,0 +1,13 @@
+// Links to messages.
+
+import { toChat } from '../../route.ts';
+import type { Dialog } from '../../store/dialog.ts';
+
+/**
+ * messageLink returns the URL of a message, or undefined in a chat that has no links. A link grants no access, so
+ * only users who can read the message can follow it.
+ */
+export function messageLink(d: Dialog, seq: number): string | undefined {
+  if (d.info?.type !== 'GROUP' && d.info?.type !== 'CHANNEL') return undefined;
+  return location.origin + location.pathname + toChat(d.conversation_id!, seq);
+}

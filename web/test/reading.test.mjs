@@ -1,0 +1,130 @@
+// Tests the ways to move around a long chat, the quick actions on a message, and what a switch of screens keeps.
+
+import assert from 'node:assert/strict';
+import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+import { isInView } from './history.test.mjs';
+import { sampleAudio, upload } from './samples.mjs';
+
+const button = (scope, name) => scope.getByRole('button', { name, exact: true });
+const saysMany = (person, talk, n) => Promise.all(Array.from({ length: n }, () => person.says(talk, 'ok')));
+const shows = (person, text) => until(true, () => isInView(person, text));
+
+/** markedWords returns the text of a CSS highlight. */
+const markedWords = ({ page }, name) =>
+  page.evaluate(
+    (name) => [...(CSS.highlights.get(name) ?? [])].map((r) => r.startContainer.data.slice(r.startOffset, r.endOffset)),
+    name,
+  );
+
+browserTest('reading: a user jumps to mentions, search results, a date and a link', async (fixture) => {
+  const ann = await fixture.person('Ann', { permissions: ['clipboard-read', 'clipboard-write'] });
+  const bob = await fixture.apiUser('Bob');
+  const { page } = ann;
+  const talk = await fixture.group('Harbor', bob, ann);
+  const entities = [{ type: 'mention', offset: 0, length: 3, value: ann.id }];
+  await bob.says(talk, 'The Lighthouses open at nine');
+  await bob.says(talk, 'See https://example.org/tides');
+  for (const text of ['Ann, bring oars', 'Ann, and the lighthouse key']) {
+    await saysMany(bob, talk, 40);
+    await bob.call('Messages.Send', { conversation_id: talk, content: { text: { text, entities } } });
+  }
+  await saysMany(bob, talk, 30);
+  const hidden = await bob.says(talk, 'Hidden');
+  await ann.call('Messages.Delete', { conversation_id: talk, seqs: [hidden] });
+  await ann.opens('Harbor');
+  await button(page, 'Go to next mention (2 unread)').click();
+  await shows(ann, 'Ann, bring oars');
+  await button(page, 'Go to next mention (1 unread)').click();
+  await shows(ann, 'Ann, and the lighthouse key');
+  await page.getByRole('button', { name: 'Go to next mention' }).waitFor({ state: 'detached' });
+
+  await until(2, async () => (await ann.call('Search.Messages', { filter: { words: 'lighthouse' } })).found?.length);
+  await page.keyboard.press('Control+f');
+  await page.getByRole('searchbox', { name: 'Search in this chat' }).fill('lighthouse');
+  await page.getByText('1 of 2').waitFor();
+  await page.keyboard.press('Enter');
+  await shows(ann, 'The Lighthouses open at nine');
+  await until(true, async () => (await markedWords(ann, 'current-match')).includes('Lighthouses'));
+  await button(page, 'Next result').click();
+  await shows(ann, 'Ann, and the lighthouse key');
+  await ann.chooses('Copy link', 'Ann, and the lighthouse key');
+  await page.getByText('Link copied.').waitFor();
+  const link = await page.evaluate(() => navigator.clipboard.readText());
+
+  await button(page, 'Jump to date').click();
+  await page.locator('calendar-month button:focus').press('PageUp');
+  await page.keyboard.press('Enter');
+  await page.getByText(/^No messages on .* Showing the nearest message/).waitFor();
+  await shows(ann, 'The Lighthouses open at nine');
+  await button(page, 'Close search').click();
+  await until([], () => markedWords(ann, 'current-match'));
+
+  await page.goto(link);
+  await shows(ann, 'Ann, and the lighthouse key');
+  await page.goto(link.replace(/\d+$/, hidden));
+  await page.getByText('This message was deleted, or you don’t have access to it.').waitFor();
+  await page.goto(link.replace(/\d+$/, 'files'));
+  await button(page, 'Links').click();
+  await page.getByRole('region', { name: 'Shared media' }).getByRole('link', { name: 'example.org/tides' }).waitFor();
+});
+
+browserTest('reading: hovering, a swipe and a double tap reply and react', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { hasTouch: true }), await fixture.apiUser('Bob')];
+  const { page } = ann;
+  const talk = await fixture.direct(ann, bob);
+  await bob.says(talk, 'Lunch?');
+  await ann.opens('Bob');
+  const message = ann.log.getByText('Lunch?');
+  await message.hover();
+  await button(page, 'Add reaction').click();
+  await button(page, 'React with 👍').click();
+  await button(ann.log, '👍, 1').waitFor();
+  await message.hover();
+  await button(page, 'Reply').click();
+  await button(page, 'Cancel').click();
+
+  const { x, y } = await message.boundingBox();
+  const input = await ann.context.newCDPSession(page);
+  const touch = (type, ...touchPoints) => input.send('Input.dispatchTouchEvent', { type, touchPoints });
+  await touch('touchStart', { x: x + 200, y: y + 5 });
+  for (const dx of [170, 140, 100]) await touch('touchMove', { x: x + dx, y: y + 5 });
+  await touch('touchEnd');
+  await page.getByText('Reply to Bob').waitFor();
+
+  const moved = await message.boundingBox();
+  const tap = () => [touch('touchStart', { x: x + 5, y: moved.y + 5 }), touch('touchEnd')];
+  await Promise.all([...tap(), ...tap()]);
+  await button(ann.log, '❤️, 1').waitFor();
+});
+
+browserTest('reading: another screen keeps the open chat, its position, the tab and the audio', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  const { page } = ann;
+  await fixture.group('Harbor', ann);
+  await saysMany(bob, talk, 30);
+  const voice = { media: await upload(bob, sampleAudio(90)), duration_ms: 90_000 };
+  const { seq } = await bob.call('Messages.Send', { conversation_id: talk, content: { voice } });
+  await saysMany(bob, talk, 30);
+  await bob.says(talk, 'The end');
+  await ann.sees('The end');
+  await button(ann.chats, 'Groups').click();
+  await button(ann.log, 'Play').click();
+  await page.getByTitle('Jump to date').last().and(page.locator('.floating *')).waitFor();
+  const top = async () => Math.round((await ann.log.locator(`[data-seq="${seq}"]`).boundingBox()).y);
+  const before = await top();
+
+  await page.getByRole('link', { name: 'Settings' }).click();
+  const player = page.getByRole('region', { name: 'Audio player' });
+  await player.getByText(/0:(0[2-9]|[1-5])/).waitFor();
+  await bob.says(talk, 'More');
+  await page.getByRole('link', { name: /^Chats/ }).click();
+  await button(ann.log, 'Pause').waitFor();
+  await until(before, top);
+  assert.equal(await button(ann.chats, 'Groups').getAttribute('aria-pressed'), 'true');
+
+  await ann.opens('Harbor');
+  await player.waitFor();
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+  await player.waitFor({ state: 'detached' });
+});
