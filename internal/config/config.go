@@ -20,6 +20,7 @@ import (
 	"kith/internal/service/assistants"
 	"kith/internal/service/calls"
 	"kith/internal/service/files"
+	"kith/internal/service/gifs"
 	"kith/internal/service/premium"
 	"kith/internal/service/previews"
 	"kith/internal/service/push"
@@ -70,6 +71,8 @@ type Config struct {
 	// LinkPreviews configures which sites get link previews. To turn previews off, set
 	// tenants.*.policy.link_previews to false.
 	LinkPreviews previews.Config `toml:"link_previews"`
+	// GIFs configures GIF search. The server sends all requests to the provider. See /docs/files.
+	GIFs gifs.Config `toml:"gifs"`
 	// Calls configures the relay for voice and video calls. See /docs/calls-operations.
 	Calls calls.Config `toml:"calls"`
 	// Payments configures the fake payment provider. Each bot has its own account at a real provider.

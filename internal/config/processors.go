@@ -63,6 +63,7 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	add("livekit", processors.GroupCalls, c.Calls.LiveKit.URL)
 	add("backups", processors.Backups, c.Backup.S3.URL)
 	add("map", processors.MapTiles, c.Map.TileURL)
+	add("gifs", processors.GIFSearch, c.GIFs.URL)
 	add("scanner", processors.Scanner, t.Scanner.URL)
 	named("push_web", processors.WebPush, "", processors.Label{Name: processors.Browsers})
 	if t.Push.Offer().FCM {

@@ -77,7 +77,7 @@ func purposeOf(p processors.Party) string {
 
 // sharedProcessors returns the IDs of the processors that are the same for all tenants.
 func (c Config) sharedProcessors() []string {
-	ids := []string{"files", "backups", "map", "livekit", "push_web", "push_fcm", "push_apns", "bot_payments"}
+	ids := []string{"files", "backups", "map", "gifs", "livekit", "push_web", "push_fcm", "push_apns", "bot_payments"}
 	for _, name := range slices.Sorted(maps.Keys(c.Assistants)) {
 		ids = append(ids, assistantPrefix+name)
 	}

@@ -81,6 +81,7 @@ func (c Config) Validate() error {
 	k.lines("files.", c.Files.Validate())
 	k.lines("files.s3.", c.Files.S3.Validate())
 	k.lines("link_previews.", c.LinkPreviews.Validate())
+	k.lines("gifs.", c.GIFs.Validate())
 	k.lines("calls.", c.Calls.Validate())
 	k.lines("calls.livekit.", c.Calls.LiveKit.Validate())
 	k.lines("encryption.", c.Encryption.Validate())

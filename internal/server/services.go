@@ -79,6 +79,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.appService(),
 		n.contentReviewService(),
 		n.previewService(),
+		n.gifService(),
 		n.botService(),
 		{Open: n.openErasures, Run: func() { n.purger.run(n.Draining, n.Host.Deletions) }},
 		{Run: n.cleanUpDeletedTenants},

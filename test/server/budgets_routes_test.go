@@ -23,6 +23,7 @@ var routeExemptions = map[string]string{
 	"bot_api":   "TestBudget_CoversEveryBotMethod",
 	"easemob":   "TestBudget_CoversEveryEndpoint",
 	"doctor":    "stores nothing",
+	"gifs":      "stores nothing",
 
 	"HEAD /v1/uploads/{ref}":                   "resumes an accepted upload",
 	"PATCH /v1/uploads/{ref}":                  "continues an accepted upload, whose whole size counts toward the quota",

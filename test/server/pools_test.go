@@ -163,7 +163,7 @@ type poolFixture struct {
 	direct  json.Number
 	bot     mediaChat
 	webhook *webhookEndpoint
-	site    *httptest.Server // a web page, a push service and a bot's webhook
+	site    *httptest.Server // a web page, a GIF provider, a push service and a bot's webhook
 	visits  chan string      // the paths that site has served
 	serial  int              // makes names and paths unique
 }
@@ -172,13 +172,17 @@ func newPoolFixture(t *testing.T) *poolFixture {
 	fx := &poolFixture{t: t, webhook: newWebhookEndpoint(t), visits: make(chan string, 1000)}
 	fx.site = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fx.visits <- r.URL.Path
+		if r.URL.Path == "/featured" {
+			fmt.Fprint(w, "{}")
+			return
+		}
 		fmt.Fprint(w, "<title>Tides</title>")
 	}))
 	t.Cleanup(fx.site.Close)
 	fx.assistantFixture = newAssistantFixture(t, fake.New(), append(fx.webhook.settings,
 		"tenants.demo.accounts=kith", "tenants.demo.webhook.check=refuse",
 		"tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms",
-		"link_previews.private_hosts="+fx.site.Listener.Addr().String())...)
+		"gifs.url="+fx.site.URL, "link_previews.private_hosts="+fx.site.Listener.Addr().String())...)
 	fx.ann, fx.direct = fx.clientFor(t, "ann"), fx.OpenDirect(t)
 	fx.bot.testBot = fx.createBot(t, cli.BotCreateCmd{Username: "media_bot", Owner: "ann", Inline: true, InsecureURLs: true})
 	fx.bot.conversation, fx.bot.id = fx.bot.startChat("ann")
@@ -241,6 +245,7 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"easemob_transfers":     fx.easemobUpload(),
 		"exports":               {request: fx.export},
 		"file_transfers":        {request: sendPhoto},
+		"gifs":                  {request: fx.searchGIFs},
 		"http_connections":      {request: listChats},
 		"inline_queries":        {request: fx.startInlineQuery, await: fx.awaitInlineQuery},
 		"link_previews":         {request: fx.fetchPreview},
@@ -320,6 +325,10 @@ func (fx *poolFixture) fetchPreview() error {
 		return errors.New("the site was not fetched")
 	}
 	return statusError(reply)
+}
+
+func (fx *poolFixture) searchGIFs() error {
+	return statusError(fx.ann.request("POST", "/v1/gifs/search", []byte("{}")))
 }
 
 func (fx *poolFixture) signUp() error {

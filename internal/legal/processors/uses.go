@@ -100,6 +100,10 @@ var (
 	GroupCalls = declare("Group calls", CallRelay.purpose,
 		key{"address", ipAddress}, key{"room", callActivity}, key{"identity", callActivity})
 
+	// GIFSearch covers requests from the server, which name no user.
+	GIFSearch = declare("GIF search", "Finds GIFs when you search for them.",
+		key{"q", Field{"gif_query", "Your search words, without your name or IP address"}})
+
 	// MapTiles covers the requests that browsers send directly to the tile host.
 	MapTiles = declare("Street maps", "Sends map images to your browser when you view a map.",
 		key{"address", ipAddress}, key{"tile", mapArea}, key{"Referer", impersonal})
