@@ -167,11 +167,28 @@ browserTest(
     assert.deepEqual(saved, { name: page.name, buffer: page.buffer });
     await button(bob.log, 'Play').click();
     await until('2', () => bob.log.getByRole('slider').getAttribute('max'));
+
+    // The album is forwarded to an ordinary chat, with a warning, and from there back to the group.
+    const forwards = async (to, action) => {
+      await button(bob.log, 'Photo').first().click({ button: 'right' });
+      await bob.page.getByRole('menuitem', { name: 'Forward' }).click();
+      await sheet(bob).getByText(to, { exact: true }).click();
+      await sheet(bob).getByLabel('Add a comment').fill(`For **${to}**`);
+      await confirms(bob, action);
+      await bob.sees(`For ${to}`);
+    };
+    await forwards('Saved Messages', 'Forward without encryption');
+    await until([640, 640], () => imageWidths(bob.log));
+    await until(0, () => bob.log.getByRole('progressbar').count());
+    await forwards('Board', 'Forward');
+    await ann.sees('For Board');
+    await ann.log.getByText('Forwarded', { exact: true }).waitFor();
+    await until([640, 640, 640, 640], () => imageWidths(ann.log));
   },
 );
 
 browserTest(
-  'encryption screens: a linked device restores the backup and opens Passport, and a reset warns the peer',
+  'encryption screens: a linked device gets the backup, a transfer and Passport, and a reset warns the peer',
   async (fixture) => {
     const [ann, bob] = await twoUsers(fixture);
     await fillsGroupForm(ann, 'Board');
@@ -183,6 +200,7 @@ browserTest(
     await goes(ann, '#/settings/encryption');
     await ann.page.getByRole('switch', { name: 'Back up encrypted chats' }).check();
     await button(ann.page, 'Restore').waitFor();
+    await bob.writes('after the backup');
     const visa = { name: 'visa.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF visa') };
     await picksFiles(ann, visa, () => button(ann.page, 'Add document').click());
     await confirms(ann, 'Save');
@@ -205,10 +223,10 @@ browserTest(
     await button(phone.page, /visa\.pdf/).click();
     assert.deepEqual((await downloads(phone, () => button(sheet(phone), 'Download').click())).buffer, visa.buffer);
     await confirms(phone, 'Close');
-    await button(phone.page, 'Restore').click();
-    await phone.page.getByText('1 message restored').waitFor();
     await goes(phone, `#/c/${group}`);
     await phone.sees('before the link');
+    await phone.sees('after the backup');
+    await until(false, async () => (await ann.call('Vault.List')).items.some(({ name }) => /^transfer/.test(name)));
 
     await goes(phone, '#/settings/encryption');
     await button(phone.page, /Reset encryption keys/).click();

@@ -314,8 +314,24 @@ browserTest('files: a voice message is recorded and played, one at a time', asyn
     .getByText(/0:(0[1-9]|[1-5])/)
     .waitFor();
   await ann.page.goBack();
-  await button(sheet(ann), 'Send').click();
+  await ann.row('Bob').getByText('Draft').waitFor();
+  await ann.row('Bob').click();
+  const recorder = ann.page.getByRole('group', { name: 'Recording' });
+  await button(recorder, 'Play').click();
+  await until(true, async () => (await position(recorder)) > 0);
+  const before = Number(await recorder.getByRole('slider').getAttribute('max'));
+  await button(recorder, 'Resume recording').click();
+  await until(true, async () => Number((await recorder.getByRole('timer').innerText()).slice(-2)) > before / 1000 + 1);
+  await button(recorder, 'Pause recording').click();
+  await button(recorder, 'Send recording').click();
   await until(3, async () => (await history(bob, talk)).length);
+  const { body, seq } = (await history(bob, talk))[2];
+  const file = { ref: body.content.voice.media.ref, conversation_id: talk, seq };
+  const seconds = await bob.page.evaluate(
+    async (path) => (await new AudioContext().decodeAudioData(await (await fetch(path)).arrayBuffer())).duration,
+    (await bob.call('Files.Link', { file })).path,
+  );
+  assert.ok(seconds > before / 1000 + 0.5, 'the file has the audio from before and after the pause');
 });
 
 browserTest(

@@ -35,6 +35,15 @@ browserTest('formatting is typed, chosen on a phone, sent offline and edited', a
   await button(bob, 'Copy code').tap();
   await until('tide --day *sun*', () => bob.page.evaluate(() => navigator.clipboard.readText()));
 
+  await ann.field.fill('1. tea');
+  await ann.field.press('Shift+Enter');
+  await ann.begins('cups\n');
+  await until('1. tea,2. cups', async () =>
+    String(await bob.log.getByRole('list').last().getByRole('listitem').allTextContents()),
+  );
+  await ann.writes('```js\nreturn 42\n```');
+  await bob.sees('return'); // Highlighting gives the keyword its own element.
+
   await ann.chooses('Edit', 'noon');
   await until('Meet at **noon**', () => ann.field.inputValue());
   await ann.writes('Meet at *noon*'); // Only the formatting changes.

@@ -1,11 +1,13 @@
-// Sticker packs, the picker, and stickers in chats.
+// Sticker packs, GIFs, and their pickers.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { crc32, deflateSync } from 'node:zlib';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
+import { startGifProvider } from './fake-gifs.mjs';
 import { sampleImage, upload } from './samples.mjs';
+import { Server } from './server.mjs';
 
 /** hugeImage returns a valid black PNG of 100 megapixels, at one bit per pixel. */
 function hugeImage() {
@@ -34,6 +36,10 @@ const circle = {
 
 const dialog = ({ page }) => page.getByRole('dialog');
 const click = (within, name) => within.getByRole('button', { name, exact: true }).first().click();
+async function opensPanel(person, tab) {
+  await click(person.page, 'Emoji, stickers and GIFs');
+  await click(dialog(person), tab);
+}
 const stickersIn = (within, name) => within.getByRole('img', { name, exact: true }).locator('img');
 
 /** measure returns an image's width and height, and the alpha of its top left pixel. */
@@ -53,7 +59,7 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
   await bob.opens('Ann');
 
   // Every built-in sticker has an image.
-  await click(ann.page, 'Stickers');
+  await opensPanel(ann, 'Stickers');
   const builtin = dialog(ann).getByRole('region', { name: 'Kit the Fox' });
   await until(12, () => builtin.locator('img').count());
   await click(builtin, '👋 Sticker');
@@ -61,7 +67,7 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
 
   // A bad image is reported, and does not affect the others.
   const photo = await sampleImage('bay');
-  await click(ann.page, 'Stickers');
+  await opensPanel(ann, 'Stickers');
   await click(dialog(ann), 'New pack');
   await dialog(ann).getByLabel('Pack name').fill('Shapes');
   const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), click(dialog(ann), 'Add images')]);
@@ -78,7 +84,7 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
   const link = await dialog(ann).getByText('#/stickers/').textContent();
   await fixture.screenshot(ann, 'sticker-own-pack');
   await click(dialog(ann), 'Close');
-  await click(ann.page, 'Stickers');
+  await opensPanel(ann, 'Stickers');
   await click(dialog(ann), '🍅 Sticker');
   assert.equal(await measure(stickersIn(bob.log, '🍅 Sticker')), '512x256 alpha 0');
 
@@ -92,7 +98,7 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
   await bob.page.getByRole('menuitem', { name: 'Reply' }).click();
 
   // The reply waits in the outbox while Bob is offline.
-  await click(bob.page, 'Stickers');
+  await opensPanel(bob, 'Stickers');
   await stickersIn(dialog(bob).getByRole('region', { name: 'Shapes' }), '🍅 Sticker').waitFor();
   await bob.goesOffline();
   await click(dialog(bob), '🍅 Sticker');
@@ -101,7 +107,7 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
   await ann.log.getByRole('link', { name: '👋 Sticker' }).waitFor();
   await until(2, () => stickersIn(ann.log, '🍅 Sticker').count());
   await fixture.screenshot(ann, 'sticker-chat');
-  await click(bob.page, 'Stickers');
+  await opensPanel(bob, 'Stickers');
   await stickersIn(dialog(bob).getByRole('region', { name: 'Recently used' }), '🍅 Sticker').waitFor();
   await fixture.screenshot(bob, 'sticker-picker');
 
@@ -136,7 +142,7 @@ browserTest('an animated sticker keeps its frames, or the editor says that it wi
   const buffer = await readFile(new URL('../../internal/media/testdata/animated.webp', import.meta.url));
   const animated = { name: 'animated.webp', mimeType: 'image/webp', buffer };
   const heavy = { ...animated, name: 'heavy.webp', buffer: Buffer.concat([buffer, Buffer.alloc(1 << 20)]) };
-  await click(ann.page, 'Stickers');
+  await opensPanel(ann, 'Stickers');
   await click(dialog(ann), 'New pack');
   await dialog(ann).getByLabel('Pack name').fill('Moving');
   const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), click(dialog(ann), 'Add images')]);
@@ -146,7 +152,7 @@ browserTest('an animated sticker keeps its frames, or the editor says that it wi
   await click(dialog(ann), 'Create');
   await dialog(ann).getByText('#/stickers/').waitFor();
   await click(dialog(ann), 'Close');
-  await click(ann.page, 'Stickers');
+  await opensPanel(ann, 'Stickers');
   await click(dialog(ann).getByRole('region', { name: 'Moving' }), 'Sticker');
   await ann.page.emulateMedia({ reducedMotion: 'no-preference' });
   await until(1, () => stickersIn(ann.log, 'Sticker').count());
@@ -156,4 +162,28 @@ browserTest('an animated sticker keeps its frames, or the editor says that it wi
   const image = stickersIn(ann.log, 'Sticker');
   const frames = new Set();
   await until(true, async () => frames.add((await image.screenshot()).toString('base64')).size > 1);
+});
+
+browserTest('a GIF is found, saved, sent and sent again while the provider is down', async (fixture, t) => {
+  const provider = await startGifProvider();
+  t.after(provider.close);
+  fixture.server = await Server.start(...provider.settings);
+  const { ann } = await fixture.chat();
+  const sent = ann.log.getByRole('button', { name: 'GIF', exact: true, disabled: false });
+  await opensPanel(ann, 'GIFs');
+  await dialog(ann).getByLabel('Search Otters').fill('wave');
+  const results = dialog(ann).getByRole('region', { name: 'Search results' });
+  await click(results, 'Add to Saved Messages');
+  await results.getByRole('button', { name: 'Added to Saved Messages' }).waitFor();
+  await click(results, 'GIF: wave 1');
+  await sent.locator('img[src^="blob:"]').waitFor();
+
+  provider.down = true;
+  ann.refusals = [503];
+  await ann.page.reload();
+  await opensPanel(ann, 'GIFs');
+  await dialog(ann).getByText('GIF search isn’t available right now.').waitFor();
+  await dialog(ann).getByRole('region', { name: 'Recently used' }).locator('img').waitFor();
+  await click(dialog(ann).getByRole('region', { name: 'Saved' }), 'GIF');
+  await until(2, () => sent.count());
 });

@@ -21,10 +21,12 @@ export interface OutboxItem<M extends Method = Method> {
   parts?: PendingFile[];
   /** Items in the same batch upload in order. */
   batch?: string;
+  /** Set for a forwarded copy. Later items in its chat wait for its uploads, so that the copies keep their order. */
+  isCopy?: boolean;
 }
 
 /** EnqueueOptions sets optional fields of a new item. */
-export type EnqueueOptions = Partial<Pick<OutboxItem, 'id' | 'afterSeq' | 'parts' | 'batch'>>;
+export type EnqueueOptions = Partial<Pick<OutboxItem, 'id' | 'afterSeq' | 'parts' | 'batch' | 'isCopy'>>;
 
 /**
  * PendingFile is the upload state of one file. The bytes are stored separately, so that state updates do

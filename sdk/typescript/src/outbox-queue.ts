@@ -118,7 +118,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
   /** nextIn returns a lane's next sendable item. A forward also waits for earlier items in its source chat. */
   function nextIn(lane: unknown): OutboxItem | undefined {
     const ready = items.value.filter(
-      (item) => !item.error && (policy.waitForUploads || !uploading(item)) && !isBlocked(item),
+      (item) => !item.error && (policy.waitForUploads || item.isCopy || !uploading(item)) && !isBlocked(item),
     );
     const next = ready.find((item) => laneOf(item) === lane);
     if (!next || uploading(next)) return undefined;

@@ -1,6 +1,7 @@
 // A searchable list for selecting chats.
 
 import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
 import { titleOf } from '../store/titles.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
@@ -8,16 +9,18 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
+import { Lock } from './loaders/encryption.tsx';
 
 interface ChatChecklistProps {
   among: Dialog[];
   initial?: readonly number[]; // An existing selection. If it is set, the user can also select nothing.
-  action: string;
+  action: string | ((ids: readonly number[]) => string);
+  below?: (ids: readonly number[]) => ComponentChildren; // Shown between the list and the button.
   done: (ids: readonly number[]) => void;
 }
 
 /** ChatChecklist is a searchable form for selecting chats. */
-export function ChatChecklist({ among, initial, action, done }: ChatChecklistProps) {
+export function ChatChecklist({ among, initial, action, below, done }: ChatChecklistProps) {
   const query = useSignal('');
   const to = useSignal(initial ?? []);
   const words = wordsOf(query.value);
@@ -60,6 +63,7 @@ export function ChatChecklist({ among, initial, action, done }: ChatChecklistPro
               <b class="grow truncate" dir="auto">
                 {titleOf(d)}
               </b>
+              <Lock dialog={d} />
               <input
                 type="checkbox"
                 class="sr"
@@ -74,9 +78,10 @@ export function ChatChecklist({ among, initial, action, done }: ChatChecklistPro
         ))}
       </ul>
       {!shown.length && <p class="soft">{t.nothingFound}</p>}
+      {below?.(to.value)}
       <footer class="form-actions">
         <button class="button main" disabled={!to.value.length && !initial}>
-          {action}
+          {typeof action === 'string' ? action : action(to.value)}
         </button>
       </footer>
     </form>

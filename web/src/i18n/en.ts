@@ -212,6 +212,7 @@ export const en = {
   // Emoji
   emoji: 'Emoji',
   moreEmoji: 'More emoji',
+  emojiPanel: 'Emoji, stickers and GIFs',
 
   // Message selection
   select: 'Select',
@@ -242,6 +243,8 @@ export const en = {
   file: 'File',
   sticker: 'Sticker',
   stickers: 'Stickers',
+  gif: 'GIF',
+  gifs: 'GIFs',
   link: 'Link',
   removePreview: 'Remove preview',
   location: 'Location',
@@ -570,6 +573,11 @@ export const en = {
 
   // Message selection
   forwardTo: plural('en', { one: 'Forward message', other: 'Forward # messages' }),
+  forwardComment: 'Add a comment',
+  forwardUnencrypted: 'Forward without encryption',
+  forwardLosesEncryption:
+    'You selected a chat that isn’t end-to-end encrypted. The server will be able to read what you forward there.',
+  notForEncrypted: 'Encrypted chats aren’t listed, because this can’t be forwarded to them.',
 
   // Pinned messages
   pinnedMessages: plural('en', { one: '# pinned message', other: '# pinned messages' }),

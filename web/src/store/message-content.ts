@@ -10,6 +10,13 @@ export { textOf };
 export const itemsOf = (c: Content = {}): AlbumItem[] =>
   (c.album ?? c.post)?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
 
+/** isGif reports whether an item is a GIF image, or a video that plays like one. */
+export const isGif = ({ image, video }: AlbumItem = {}) =>
+  Boolean((image ?? video)?.animation || image?.media?.mime === 'image/gif');
+
+/** maxPlayedBytes is the size of the largest GIF that plays without being opened. */
+export const maxPlayedBytes = 5e6;
+
 /** refOf returns the ref of the first file. */
 export const refOf = (c: Content = {}): string | undefined =>
   (c.album ?? c.post) ? refOf(itemsOf(c)[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref;

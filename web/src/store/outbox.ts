@@ -141,7 +141,7 @@ policy.beforeSend = (item) => {
   const sent = Date.now() - item.at < maxFreshAge ? undefined : firstSentInAnyTab(item);
   if (item.method !== 'Messages.Send' && item.method !== 'Timers.Schedule') return sent;
   const { request } = item as OutboxItem<'Messages.Send'>;
-  if (!textOf(request.content).text?.includes('@')) return sent;
+  if (item.isCopy || !textOf(request.content).text?.includes('@')) return sent;
   // Typed mentions are resolved only now, because the lookup needs a connection and must not reorder messages.
   const content = import('../messaging/messages/typed-mentions.ts')
     .then((m) => m.withTypedMentions(request.conversation_id!, request.content!))

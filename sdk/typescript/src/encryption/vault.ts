@@ -9,12 +9,23 @@ import type { EngineApi } from './engine/api.ts';
 /** The vault items. The backup's settings have their own, so that backups stay on after a backup expires. */
 export const backupItem = 'backup';
 export const settingsItem = 'settings/backup';
+/** The item with one device's history for a newly linked device, and how long it waits for that device, in seconds. */
+export const transferItem = 'transfer';
+const transferTtl = 86_400;
+/** The item with which the device that was linked last asks for a transfer. */
+export const transferRequestItem = 'transfer-request';
 /** The item that records that the user has saved the recovery key. An identity reset deletes it with the key. */
 export const keySavedItem = 'recovery-key-saved';
 
 export interface BackupSettings {
   /** How long the server keeps a backup, or 0 for no limit. */
   days: number;
+}
+
+/** Transfer is the data of a transfer, and of a request for one. */
+export interface Transfer {
+  /** An ID that the new device chose. */
+  to: string;
 }
 
 /** The data of the item `backup`. Its file is the result of `exportHistory`. */
@@ -56,5 +67,18 @@ export function openVault(call: Call, engine: EngineApi, download: (ref: string)
     return { id, file, request: { name: backupItem, version, data, ttl_seconds: days * 86_400 } };
   }
 
-  return { sealItem, readItem, mergeBackup, prepareBackup };
+  /** prepareTransfer is like prepareBackup, for a one-time transfer to a new device. */
+  async function prepareTransfer(transfer: Transfer, version?: number) {
+    const [history, data] = await Promise.all([engine.exportHistory(), sealItem(transferItem, transfer)]);
+    const file = new File([history.data as Uint8Array<ArrayBuffer>], 'transfer.age');
+    return { file, request: { name: transferItem, version, data, ttl_seconds: transferTtl } };
+  }
+
+  /** mergeTransfer adds the transfer's messages to this device, and returns how many were new. */
+  async function mergeTransfer(): Promise<number> {
+    const file = await download((await readItem(transferItem)).ref!);
+    return engine.importHistory(new Uint8Array(await file.arrayBuffer()));
+  }
+
+  return { sealItem, readItem, mergeBackup, prepareBackup, mergeTransfer, prepareTransfer };
 }

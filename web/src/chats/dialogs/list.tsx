@@ -24,6 +24,7 @@ import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
 import { invitations } from '../../store/invitations.ts';
 import { rovingTabIndex, focusComposer, focusList } from '../../ui/keyboard.ts';
 import { ChatAvatar } from '../../ui/avatar.tsx';
+import { recordingIn } from '../../messaging/files/recordings.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
@@ -376,6 +377,7 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
     const names = typing.map((id) => nameOf(person(id)).split(' ')[0]!);
     return line('', <span class="typing-status">{d.peer ? t.typing : t.areTyping(names)}</span>);
   }
+  if (!here && recordingIn(d.conversation_id!).value) return line(<span class="unsent">{t.draft} </span>, t.voice);
   if (draft) return line(<span class="unsent">{t.draft} </span>, <IsolatedText text={truncate(draft)} />);
   if (sending)
     return line(

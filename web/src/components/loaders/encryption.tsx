@@ -35,5 +35,6 @@ export function Lock({ dialog: { conversation_id } }: { dialog: Dialog }) {
 
 effect(() => {
   if (deviceState.value === 'ready' && hasEncryptedChats.value)
-    import('../../e2ee/encryption/backup.ts').catch(() => {}); // Starts the daily backup. If offline, the next page load does.
+    // Starts the daily backup, and a new device's import. If offline, the next page load does.
+    import('../../e2ee/encryption/transfer.ts').catch(() => {});
 });

@@ -1,7 +1,8 @@
 // The interactive parts of formatted text: spoilers, code blocks and links.
 
-import { useSignal } from '@preact/signals';
+import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
+import { useEffect, useMemo } from 'preact/hooks';
 import { t } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { confirm } from '../../ui/sheet.tsx';
@@ -29,6 +30,25 @@ export function Spoiler({ children }: { children: ComponentChildren }) {
 /** How long the copy button shows a check mark, in ms. */
 const copiedFor = 2000;
 
+const syntax = signal<typeof import('./syntax.tsx') | undefined>(undefined);
+
+/** useHighlighting returns `code` with colors, once the highlighter has loaded. */
+function useHighlighting(code: string, language?: string) {
+  useEffect(() => {
+    if (!language) return;
+    import('./syntax.tsx').then(
+      (module) => {
+        syntax.value = module;
+      },
+      () => {}, // The code is readable without colors.
+    );
+  }, [language]);
+  return useMemo(
+    () => (language ? syntax.value?.highlight(code, language) : undefined),
+    [code, language, syntax.value],
+  );
+}
+
 /** CodeBlock uses spans, because message text can be inside a paragraph. */
 export function CodeBlock({
   code,
@@ -40,6 +60,7 @@ export function CodeBlock({
   children?: ComponentChildren;
 }) {
   const copied = useSignal(false);
+  const highlighted = useHighlighting(code, children ? undefined : language);
   const copy = async () => {
     await navigator.clipboard.writeText(code);
     copied.value = true;
@@ -55,7 +76,7 @@ export function CodeBlock({
         </button>
       )}
       {language && /^[\w+#.-]{1,20}$/.test(language) && <span class="small soft">{language}</span>}
-      <code>{children ?? code}</code>
+      <code>{children ?? highlighted ?? code}</code>
     </span>
   );
 }

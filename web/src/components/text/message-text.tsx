@@ -23,6 +23,8 @@ export function MessageText({ said, ...actions }: { said: Said } & TextActions) 
   );
 }
 
+const blocks = ['pre', 'quote', 'list', 'item'];
+
 /** renderSpans renders the range [from, to) of `text` with its nested spans. */
 export function renderSpans(
   text: string,
@@ -38,14 +40,14 @@ export function renderSpans(
       mark(part, text.slice(part.from, part.to), renderSpans(text, part.from, part.to, part.parts, actions), actions),
     );
     from = part.to;
-    if ((part.type === 'pre' || part.type === 'quote') && text[from] === '\n') from++; // A block ends its own line.
+    if (blocks.includes(part.type) && text[from] === '\n') from++; // A block ends its own line.
   }
   return [...out, text.slice(from, to)];
 }
 
 /** mark renders a span. `dir` isolates it, so that it keeps its order and does not set the paragraph's direction. */
 function mark(
-  { type, value, from }: Span,
+  { type, value, from, parts }: Span,
   text: string,
   inner: ComponentChildren,
   { tagged, onCommand }: TextActions,
@@ -104,9 +106,23 @@ function mark(
     case 'pre':
       return (
         <CodeBlock code={text} language={value}>
-          {inner}
+          {parts.length ? inner : undefined}
         </CodeBlock>
       );
+    case 'list':
+      return (
+        <span class="text-list" role="list">
+          {inner}
+        </span>
+      );
+    case 'item':
+      return (
+        <span role="listitem" dir="auto" style={{ '--indent': value?.search(/\S/) }}>
+          {inner}
+        </span>
+      );
+    case 'item_marker':
+      return <span class="item-marker">{text.trimStart().replace(/^[-*]/, '•')}</span>;
     case 'quote':
       return (
         <span class="block-quote" dir="auto">

@@ -1,7 +1,7 @@
 // One-line message previews for the chat list, quotes and the pinned bar.
 
 import type { MessageSent } from '@kith/sdk/types';
-import { textOf } from '../../store/message-content.ts';
+import { isGif, textOf } from '../../store/message-content.ts';
 import { t } from '../../i18n/index.ts';
 import { maskSpoilers } from './spans.ts';
 
@@ -31,9 +31,13 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   const kind = c.image
     ? c.image.once
       ? t.photoOnce
-      : t.photo
+      : isGif(c)
+        ? t.gif
+        : t.photo
     : c.video
-      ? t.video
+      ? isGif(c)
+        ? t.gif
+        : t.video
       : c.album
         ? t.album
         : c.voice

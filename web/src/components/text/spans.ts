@@ -2,6 +2,7 @@
 
 import type { Text, TextEntity } from '@kith/sdk/types';
 import { findLinks } from './links.ts';
+import { findLists } from './lists.ts';
 
 export interface Span {
   from: number;
@@ -12,11 +13,11 @@ export interface Span {
 }
 
 /**
- * spansOf returns the span tree for a text's entities, detected links, @usernames and, optionally, bot commands.
+ * spansOf returns the span tree for a text's entities, detected links, lists, @usernames and, optionally, bot commands.
  * A span that extends past its parent is split in two.
  */
 export function spansOf({ text = '', entities = [] }: Text, withCommands = false): Span[] {
-  const marks = validSpans(text, entities);
+  const marks = validSpans(text, entities).filter((s) => !listTypes.includes(s.type));
   const taken = marks.filter((p) => ['link', 'mention', 'code', 'pre'].includes(p.type));
   const links = findLinks(text)
     .map(({ from, to, url }): Span => ({ from, to, type: 'link', value: url, parts: [] }))
@@ -26,8 +27,12 @@ export function spansOf({ text = '', entities = [] }: Text, withCommands = false
       .map((m): Span => ({ from: m.index, to: m.index + m[0].length, type, parts: [] }))
       .filter((u) => ![...taken, ...links].some((p) => p.from < u.to && u.from < p.to));
   const commands = withCommands ? detect('command', command) : [];
-  return nest([...marks, ...links, ...detect('username', username), ...commands].sort(order), text.length);
+  const detected = [...links, ...findLists(text, marks), ...detect('username', username), ...commands];
+  return nest([...marks, ...detected].sort(order), text.length);
 }
+
+/** Lists are only detected. As an entity, a marker could change the text that it covers. */
+const listTypes = ['list', 'item', 'item_marker'];
 
 /** Matches the @username of a user or public chat, but not part of an email address or a path. */
 const username = /(?<![\w@/])@[a-z]\w{4,31}(?![\w@]|[./-]\w)/gi;
@@ -72,7 +77,7 @@ const validSpans = (text: string, entities: TextEntity[]) =>
   entities.map(asPart).filter((p) => p.from < p.to && p.to <= text.length);
 
 /** Spans with the same range nest in this order, innermost first. Other types go inside these. */
-const layers = ['code', 'pre', 'link', 'bold', 'italic', 'strike', 'spoiler', 'quote'];
+const layers = ['code', 'pre', 'link', 'bold', 'italic', 'strike', 'spoiler', 'item', 'list', 'quote'];
 const order = (a: Span, b: Span) => a.from - b.from || b.to - a.to || layers.indexOf(b.type) - layers.indexOf(a.type);
 
 /** Maximum nesting depth. Without it, 100 overlapping entities could split into thousands of spans. */

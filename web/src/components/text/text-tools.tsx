@@ -1,4 +1,4 @@
-// The formatting toolbar, formatting shortcuts and :emoji completion of a text field.
+// The formatting toolbar, formatting shortcuts, list continuation and :emoji completion of a text field.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -7,6 +7,7 @@ import { Icon } from '../../ui/icons.tsx';
 import type { Emoji } from '../emoji/names.ts';
 import { emojiQuery, replace, type RichText } from './entities.ts';
 import type { Format, Selected } from './format-commands.ts';
+import { continueList } from './lists.ts';
 import { loadMarkdown, markdown } from './load-markdown.ts';
 
 /** The key for each format, with Ctrl or ⌘. The toolbar has the same order. */
@@ -65,6 +66,21 @@ export function useTextTools(
     wanted.current = next;
     change({ text: next.text, marks: next.marks });
   };
+  // Unlike a key handler, this event also works with on-screen keyboards, and with either send key.
+  useLayoutEffect(() => {
+    const input = field.current;
+    if (plain || !input) return;
+    const breakLine = (e: InputEvent) => {
+      const { value, selectionStart, selectionEnd } = input;
+      const edit = e.inputType === 'insertLineBreak' && e.cancelable && continueList(value, selectionStart);
+      if (!edit) return;
+      e.preventDefault();
+      const caret = edit.from + edit.insert.length;
+      put({ ...replace(written, edit.from, selectionEnd, edit.insert), from: caret, to: caret });
+    };
+    input.addEventListener('beforeinput', breakLine);
+    return () => input.removeEventListener('beforeinput', breakLine);
+  });
   const apply = (format: Format) =>
     markdown.value &&
     put(

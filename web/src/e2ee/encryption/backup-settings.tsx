@@ -7,14 +7,13 @@ import { connected } from '../../api/socket.ts';
 import { formatDateTime, formatDuration, t } from '../../i18n/index.ts';
 import { RowLabel, Rows, Select, Switch } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';
-import { backingUp, backUp, configureBackup, deleteBackup, restoreBackup } from './backup.ts';
+import { backingUp, backUp, configureBackup, defaultBackupDays, deleteBackup, restoreBackup } from './backup.ts';
 import { showError } from './secret.tsx';
 import { strings } from './strings.ts';
 import { pendingPuts, readItem, vault, vaultItem } from './vault.ts';
 
 /** The retention periods on offer, in days. Zero means no limit. */
 const retentions = [7, 30, 90, 0];
-const defaultDays = 90;
 
 const configure = (days: number) => configureBackup({ days }).catch(showError);
 
@@ -31,7 +30,7 @@ export function BackupSection() {
         t.delete,
         () => void deleteBackup().catch(showError),
       );
-    await configure(defaultDays);
+    await configure(defaultBackupDays);
     requested.value = { on: false };
   };
   return (

@@ -14,6 +14,9 @@ const checkInterval = 3_600_000;
 /** The delay of the first check, in ms, which leaves time to fetch new messages. */
 const startDelay = 60_000;
 
+/** How long the server keeps a backup, unless the user chooses otherwise. */
+export const defaultBackupDays = 90;
+
 /** The local row with the ID of the last backup that this device made or restored. */
 const mergedRow = 'backup-merged';
 

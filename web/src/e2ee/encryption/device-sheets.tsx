@@ -1,40 +1,95 @@
 // The sheets for the recovery key, for linking a device, and for resetting the identity.
 
 import { confirmationCode } from '@kith/sdk/encryption/link';
-import { useSignal } from '@preact/signals';
+import { backupItem, settingsItem } from '@kith/sdk/encryption/vault';
+import { signal, useSignal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { showStepInSheet } from '../../identity/accounts/step.tsx';
+import { progress, showStepInSheet } from '../../identity/accounts/step.tsx';
+import { randomId } from '../../api/session.ts';
 import { KithError } from '../../api/socket.ts';
 import { Copy } from '../../ui/copy.tsx';
 import { t } from '../../i18n/index.ts';
 import { compactNumber } from '../../i18n/digits.ts';
 import { QRCode } from '../../ui/qr-code.tsx';
+import { Rows, Switch } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { deviceState, engine } from '../../store/encryption.ts';
+import { configureBackup, defaultBackupDays } from './backup.ts';
+import { showError } from './secret.tsx';
 import { strings } from './strings.ts';
-import { markKeySaved } from './vault.ts';
+import { awaitHistory, sendHistory } from './transfer.ts';
+import { isKeyUnsaved, markKeySaved, vaultItem } from './vault.ts';
 
+const Option = ({ name, hint, on }: { name: string; hint: string; on: Signal<boolean> }) => (
+  <Rows>
+    <Switch
+      name={name}
+      hint={hint}
+      on={on.value}
+      set={(value) => {
+        on.value = value;
+      }}
+    />
+  </Rows>
+);
+
+/** showRecoveryKey also offers the backup until the key is saved, because the key alone restores no messages. */
 export async function showRecoveryKey() {
   const key = await engine.recoveryKey();
+  const offersBackup = isKeyUnsaved() && !vaultItem(settingsItem);
+  const backsUp = signal(offersBackup);
+  const done = async () => {
+    await markKeySaved();
+    closeSheet();
+    if (backsUp.value) configureBackup({ days: defaultBackupDays }).catch(showError);
+  };
   showStepInSheet({
     title: strings.recoveryKey,
     description: strings.keepKey,
     shows: (
-      <div class="recovery-key">
-        <code class="link">{key}</code>
-        <Copy text={key} />
-      </div>
+      <>
+        <div class="recovery-key">
+          <code class="link">{key}</code>
+          <Copy text={key} />
+        </div>
+        {offersBackup && <Option name={strings.backUp} hint={strings.backUpDescription} on={backsUp} />}
+      </>
     ),
-    main: [strings.keySaved, () => markKeySaved().then(closeSheet)],
+    main: [strings.keySaved, done],
   });
 }
 
-export const askRecoveryKey = () =>
+export function askRecoveryKey() {
+  const unlock = async (key: string) => {
+    await awaitHistory(randomId());
+    await engine.unlock(key.replace(/\s/g, '').toUpperCase());
+    tell(strings.linked, vaultItem(backupItem) ? strings.linkedWithBackup : strings.linkedWithoutBackup);
+  };
   showStepInSheet({
     title: strings.enterKey,
     description: strings.enterKeyDescription,
     fields: [[strings.recoveryKey, 'secret']],
-    main: [strings.link, (key) => engine.unlock(key.replace(/\s/g, '').toUpperCase()).then(closeSheet)],
+    main: [strings.link, unlock],
+  });
+}
+
+const tell = (title: string, description: string) =>
+  showStepInSheet({ title, description, main: [t.understood, closeSheet] });
+
+async function transfer() {
+  progress.value = strings.transferring;
+  await sendHistory().finally(() => {
+    progress.value = '';
+  });
+  tell(strings.transferHistory, strings.transferred);
+}
+
+export const confirmTransfer = () =>
+  showStepInSheet({
+    title: strings.transferHistory,
+    description: strings.transferDescription,
+    main: [strings.transfer, transfer],
+    others: [[t.cancel, closeSheet]],
   });
 
 export const confirmReset = () =>
@@ -52,6 +107,7 @@ function LinkCodeSheet() {
   useEffect(() => {
     const request = async () => {
       const recipient = await engine.requestLink();
+      await awaitHistory(recipient);
       const url = `${location.origin}${location.pathname}#/link/${recipient}`;
       state.value = { url, code: await confirmationCode(recipient) };
     };
@@ -86,18 +142,19 @@ function LinkCodeSheet() {
 
 /** approveDevice asks whether to give the recovery key to the device that shows `recipient`. */
 export function approveDevice(recipient: string) {
-  const tell = (description: string) =>
-    showStepInSheet({ title: strings.link, description, main: [t.understood, closeSheet] });
+  const transfers = signal(true);
   const approve = async (typed: string) => {
     if (compactNumber(typed) !== (await confirmationCode(recipient))) throw new KithError('invalid', strings.wrongCode);
     await engine.approveLink(recipient);
-    tell(strings.approved);
+    tell(strings.link, transfers.value ? `${strings.approved} ${strings.keepOpen}` : strings.approved);
+    if (transfers.value) sendHistory(recipient).catch(showError); // After the link, so that no message falls in between.
   };
-  if (deviceState.value !== 'ready') return tell(strings.cannotApprove);
+  if (deviceState.value !== 'ready') return tell(strings.link, strings.cannotApprove);
   showStepInSheet({
     title: strings.approve,
     description: `${strings.approveDescription}\n\n${strings.typeCode}`,
     fields: [[strings.confirmationCode, 'digits']],
+    below: <Option name={strings.transferHistory} hint={strings.transferHint} on={transfers} />,
     main: [strings.link, approve],
     others: [[t.cancel, closeSheet]],
   });

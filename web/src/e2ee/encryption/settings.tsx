@@ -7,9 +7,10 @@ import { PassportSection } from './passport.tsx';
 import { showError } from './secret.tsx';
 import { deviceState } from '../../store/encryption.ts';
 import { strings } from './strings.ts';
+import { canTransfer } from './transfer.ts';
 import { isKeyUnsaved } from './vault.ts';
 
-type SheetName = 'showRecoveryKey' | 'askRecoveryKey' | 'showLinkCode' | 'confirmReset';
+type SheetName = 'showRecoveryKey' | 'askRecoveryKey' | 'showLinkCode' | 'confirmTransfer' | 'confirmReset';
 
 const open = (sheet: SheetName) => () => void import('./device-sheets.tsx').then((m) => m[sheet]()).catch(showError);
 
@@ -24,6 +25,14 @@ export function EncryptionSettings() {
         <>
           <Rows>
             <RecoveryKeyRow />
+            {canTransfer() && (
+              <SheetRow
+                icon="phone"
+                name={strings.transferHistory}
+                hint={strings.transferRowHint}
+                sheet="confirmTransfer"
+              />
+            )}
           </Rows>
           <BackupSection />
           <PassportSection />

@@ -26,13 +26,20 @@ export const pendingPuts = (prefix: string) =>
       s.method === 'Vault.Put' && Boolean((s as OutboxItem<'Vault.Put'>).request.name?.startsWith(prefix)),
   );
 
-export const { sealItem, readItem, mergeBackup, prepareBackup } = openVault(call, engine, async (ref) =>
-  (await import('../../messaging/files/fetch.ts')).fetchFile({ ref }, ''),
+export const { sealItem, readItem, mergeBackup, prepareBackup, mergeTransfer, prepareTransfer } = openVault(
+  call,
+  engine,
+  async (ref) => (await import('../../messaging/files/fetch.ts')).fetchFile({ ref }, ''),
 );
 
 /** putItem creates or replaces an item that has no file. */
-export async function putItem(name: string, value: object) {
-  await enqueue('Vault.Put', { name, version: vaultItem(name)?.version, data: await sealItem(name, value) });
+export async function putItem(name: string, value: object, ttl_seconds?: number) {
+  await enqueue('Vault.Put', {
+    name,
+    version: vaultItem(name)?.version,
+    data: await sealItem(name, value),
+    ttl_seconds,
+  });
 }
 
 export const isKeyUnsaved = () => deviceState.value === 'ready' && Boolean(vault.value) && !vaultItem(keySavedItem);

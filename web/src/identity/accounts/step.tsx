@@ -40,6 +40,7 @@ export interface Step {
   details?: string; // Technical information, which is collapsed.
   shows?: ComponentChildren;
   fields?: [name: string, kind: keyof typeof kinds][];
+  below?: ComponentChildren; // Shown after the fields.
   main?: Button;
   others?: (Button | false | undefined | '')[];
 }
@@ -74,11 +75,11 @@ function submitWhenComplete({ currentTarget: input }: { currentTarget: HTMLInput
   if (input.value.match(/\p{Nd}/gu)?.length === codeDigits) input.form?.requestSubmit();
 }
 
-export function Form({ step: { description, details, shows, fields = [], main, others = [] } }: { step: Step }) {
+export function Form({ step: { description, details, shows, fields = [], below, main, others = [] } }: { step: Step }) {
   const form = useRef<HTMLFormElement>(null);
   const busy = useSignal(false);
   const refused = useSignal('');
-  const inputs = () => [...(form.current?.querySelectorAll('input') ?? [])];
+  const inputs = () => [...(form.current?.querySelectorAll<HTMLInputElement>('input:not([role=switch])') ?? [])];
   // If there is no input, focus the form so that screen readers start with its description.
   useEffect(() => (inputs()[0] ?? form.current)?.focus(), []);
   const run = async (act?: StepAction) => {
@@ -121,6 +122,7 @@ export function Form({ step: { description, details, shows, fields = [], main, o
           />
         </label>
       ))}
+      {below}
       <p class="small error-text" role="alert">
         {refused.value}
       </p>

@@ -9,6 +9,7 @@ export type Size = (typeof sizes)[number];
 /** Entry is a cached file. `users` is a reference count; LRU eviction skips entries in use. */
 export interface Entry {
   url: string;
+  blob: Blob;
   place: FilePlace;
   bytes: number;
   users: number;
@@ -38,7 +39,7 @@ export function find(place: FilePlace, size: Size): Entry | undefined {
 
 export function cacheFile(place: FilePlace, size: Size, blob: Blob): Entry {
   const key = keyOf(place, size);
-  const entry = entries.get(key) ?? { url: URL.createObjectURL(blob), place, bytes: blob.size, users: 0 };
+  const entry = entries.get(key) ?? { url: URL.createObjectURL(blob), blob, place, bytes: blob.size, users: 0 };
   entries.set(key, entry);
   let bytes = [...entries.values()].reduce((sum, e) => sum + e.bytes, 0);
   for (const [oldest, old] of entries) {

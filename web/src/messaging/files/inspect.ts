@@ -7,6 +7,8 @@ export interface PickedFile {
   height?: number;
   duration_ms?: number;
   poster?: Blob;
+  /** Whether it is sent as a GIF. */
+  animation?: boolean;
 }
 
 /** The video formats that the server accepts. Images in other formats are converted when they are uploaded. */
@@ -30,7 +32,7 @@ export async function inspectFile(file: File): Promise<PickedFile> {
     new Promise<undefined>((resolve) => setTimeout(resolve, decodeTimeout)),
   ]);
   URL.revokeObjectURL(url);
-  return { file, kind: 'document', ...facts };
+  return { file, kind: 'document', ...facts, ...(file.type === 'image/gif' && { animation: true }) };
 }
 
 const happens = (el: HTMLElement, type: string) =>

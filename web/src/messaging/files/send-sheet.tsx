@@ -124,11 +124,13 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
       title={
         !all.length
           ? t.files
-          : photos
-            ? strings.sendPhotos(all.length)
-            : all.length === 1 && tiles.length
-              ? strings.sendVideo
-              : strings.sendFiles(all.length)
+          : all.length === 1 && tiles[0]?.file.type === 'image/gif'
+            ? strings.sendGif
+            : photos
+              ? strings.sendPhotos(all.length)
+              : all.length === 1 && tiles.length
+                ? strings.sendVideo
+                : strings.sendFiles(all.length)
       }
     >
       <form class="form fixed send-form" onSubmit={submit}>

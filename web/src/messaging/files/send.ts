@@ -6,11 +6,12 @@ import type { Method, Request } from '../../api/socket.ts';
 import { randomId } from '../../api/session.ts';
 import type { AlbumItem, Content, Text } from '@kith/sdk/types';
 import { isEncrypted } from '../../store/encrypted.ts';
+import { isSecret } from '../../store/encryption.ts';
 import { confirm } from '../../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../../store/drafts.ts';
 import { load, save } from '../../store/persist.ts';
 import { lastSeq } from '@kith/sdk/log';
-import { discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../../store/outbox.ts';
+import { autoDelete, discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { encryptedPrefix, itemsOf, textOf, withCaption } from '../../store/message-content.ts';
@@ -67,7 +68,7 @@ export type AddFile = (blob: Blob, name: string, mode?: PendingFile['mode']) => 
 export function enqueueWithFiles<M extends Method>(
   method: M,
   make: (add: AddFile) => Omit<Request<M>, 'request_id'>,
-  more?: Pick<OutboxItem, 'afterSeq' | 'batch'>,
+  more?: Pick<OutboxItem, 'afterSeq' | 'batch' | 'isCopy'>,
 ) {
   const [id, parts, blobs] = [randomId(), [] as PendingFile[], [] as Blob[]];
   const request = make((blob, name, mode) => {
@@ -117,8 +118,11 @@ const asDocument =
   (blob: Blob, name: string, original: boolean) =>
   (add: AddFile): Content => ({ file: { media: add(blob, name, original ? 'original' : 'document'), name } });
 
-export function asItem({ file, kind, width, height, duration_ms, poster }: PickedFile, add: AddFile): AlbumItem {
-  if (kind === 'image') return { image: { media: add(file, file.name, 'image'), width, height } };
+export function asItem(
+  { file, kind, width, height, duration_ms, poster, animation }: PickedFile,
+  add: AddFile,
+): AlbumItem {
+  if (kind === 'image') return { image: { media: add(file, file.name, 'image'), width, height, animation } };
   return {
     video: {
       poster: poster && { media: add(poster, 'poster.jpg') },
@@ -126,6 +130,7 @@ export function asItem({ file, kind, width, height, duration_ms, poster }: Picke
       width,
       height,
       duration_ms,
+      animation,
     },
   };
 }
@@ -154,13 +159,18 @@ export function sendFiles(
     how.caption,
     takeReply(conversation),
   );
+  if (how.once || isSecret(conversation) || autoDelete(conversation).value) return; // These must leave no copy.
+  for (const { file, kind, animation } of shown)
+    if (animation && kind === 'image') import('../gifs/recent.ts').then((m) => m.addRecent(file)).catch(() => {}); // The list is optional.
 }
 
+export const voiceFileName = ({ type }: Blob) =>
+  `voice.${/mp4/.test(type) ? 'm4a' : /ogg/.test(type) ? 'ogg' : 'webm'}`;
+
 export function sendVoice(conversation: number, sound: Blob, duration_ms: number, waveform: string) {
-  const name = `voice.${/mp4/.test(sound.type) ? 'm4a' : /ogg/.test(sound.type) ? 'ogg' : 'webm'}`;
   send(
     conversation,
-    [(add) => ({ voice: { media: add(sound, name), duration_ms, waveform } })],
+    [(add) => ({ voice: { media: add(sound, voiceFileName(sound)), duration_ms, waveform } })],
     {},
     takeReply(conversation),
   );

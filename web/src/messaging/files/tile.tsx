@@ -13,21 +13,24 @@ import { attachmentPlace, isFinal, loadFile, toFileError, useFile } from './fetc
 import type { AttachmentProps } from './frame.tsx';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
-import { isEncryptedFile, isHosted, itemsOf } from '../../store/message-content.ts';
+import { isEncryptedFile, isGif, isHosted, itemsOf, maxPlayedBytes } from '../../store/message-content.ts';
 import { isCovered } from './slides.ts';
 import { strings } from './strings.ts';
 
 /** Size of the small thumbnail in px. High-density screens may upscale it by 1.5. */
 const small = 320;
-/** Thumbnails are static, so GIFs within these limits are fetched in full to keep their animation. */
-const [movingBytes, movingPixels] = [5e6, 4e6];
+/** Thumbnails are static, so a GIF of up to this many pixels is fetched in full to keep its animation. */
+const maxPlayedPixels = 4e6;
+
+const allowsMotion = () => !matchMedia('(prefers-reduced-motion: reduce)').matches;
 
 /** isInlineVideo reports whether a tile shows the video itself: a small one that is an animation or has no poster. */
 const isInlineVideo = (video?: Video) =>
-  video && (video.animation || !video.poster) && (video.media?.bytes ?? 0) <= movingBytes;
+  video && (video.animation || !video.poster) && (video.media?.bytes ?? 0) <= maxPlayedBytes;
 
 function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image): Size {
-  if (media?.mime === 'image/gif' && (media.bytes ?? 0) <= movingBytes && width * height <= movingPixels) return '';
+  const isSmall = (media?.bytes ?? 0) <= maxPlayedBytes && width * height <= maxPlayedPixels;
+  if (media?.mime === 'image/gif' && isSmall && allowsMotion()) return '';
   const side = Math.max(box.width / width, box.height / height) * Math.max(width, height);
   return side * Math.max(1, Math.min(devicePixelRatio, 2) / 1.5) <= small ? 'small' : 'medium';
 }
@@ -48,7 +51,7 @@ interface Props extends Omit<AttachmentProps, 'content'> {
 export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
   const clip =
     message && isInlineVideo(item.video) && !isEncryptedFile(item.video?.media?.ref) ? item.video : undefined;
-  const loops = clip?.animation && !matchMedia('(prefers-reduced-motion: reduce)').matches;
+  const loops = clip?.animation && allowsMotion();
   const image = item.image ?? item.video?.poster;
   const ref = (clip ?? image)?.media?.ref;
   const foreign = message && !isHosted((item.image ?? item.video)?.media?.ref); // The file is hosted by another app.
@@ -77,7 +80,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
   const blur = useBlur(ours ? image?.blur : undefined);
   const troubled = foreign ? 'foreign' : !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
   const name = [
-    item.video ? `${t.video}, ${formatPlayTime(item.video.duration_ms)}` : t.photo,
+    isGif(item) ? t.gif : item.video ? `${t.video}, ${formatPlayTime(item.video.duration_ms)}` : t.photo,
     label,
     covered && strings.uncover,
   ]
@@ -114,8 +117,8 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
           <Icon name="hourglass" />
           <span>{strings.uncover}</span>
         </span>
-      ) : loops ? (
-        <span class="pill">GIF</span>
+      ) : loops || (item.image && isGif(item)) ? (
+        <span class="pill">{t.gif}</span>
       ) : (
         item.video &&
         message && (

@@ -17,7 +17,7 @@ import { fetchMessage, useInvalidations } from '../../store/queries.ts';
 import { onEvent } from '../../store/sync.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
 import { maskSpoilers } from '../../components/text/spans.ts';
-import { textOf } from '../../store/message-content.ts';
+import { isGif, textOf } from '../../store/message-content.ts';
 import {
   attachmentPlace,
   download,
@@ -207,7 +207,7 @@ function Viewer({
       class="viewer"
       ref={box}
       tabIndex={-1}
-      aria-label={item.video ? t.video : t.photo}
+      aria-label={isGif(item) ? t.gif : item.video ? t.video : t.photo}
       onKeyDown={keys}
       onContextMenu={(e) => {
         if (!saves) e.preventDefault();

@@ -67,25 +67,50 @@ export function Voice({
         {formatPlayTime(playing || at ? at : whole)}
         {(playing || at > 0) && <SpeedButton tabIndex={tabIndex} />}
       </span>
-      <span class="wave" dir="ltr">
-        {levels.map((level, i) => (
-          <i key={i} class={i < (at / whole) * bars ? 'on' : undefined} style={{ height: `${3 + level * 19}px` }} />
-        ))}
-        <input
-          type="range"
-          tabIndex={tabIndex}
-          disabled={!message}
-          max={whole}
-          step="any"
-          value={at}
-          aria-label={strings.position}
-          aria-valuetext={strings.partOf(formatPlayTime(at), formatPlayTime(whole))}
-          onInput={(e) => seek(track!, e.currentTarget.valueAsNumber)}
-        />
-      </span>
+      <Waveform
+        levels={levels}
+        at={at}
+        duration={whole}
+        seek={(ms) => seek(track!, ms)}
+        tabIndex={tabIndex}
+        disabled={!message}
+      />
     </div>
   );
 }
+
+interface WaveformProps {
+  levels: number[]; // From 0 to 1.
+  at: number; // In ms.
+  duration: number; // In ms.
+  seek: (ms: number) => void;
+  tabIndex?: number;
+  disabled?: boolean;
+}
+
+/** Waveform is a slider for the playback position. */
+export const Waveform = ({ levels, at, duration, seek, tabIndex, disabled }: WaveformProps) => (
+  <span class="wave" dir="ltr">
+    {levels.map((level, i) => (
+      <i
+        key={i}
+        class={i < (at / duration) * levels.length ? 'on' : undefined}
+        style={{ height: `${3 + level * 19}px` }}
+      />
+    ))}
+    <input
+      type="range"
+      tabIndex={tabIndex}
+      disabled={disabled}
+      max={duration}
+      step="any"
+      value={at}
+      aria-label={strings.position}
+      aria-valuetext={strings.partOf(formatPlayTime(at), formatPlayTime(duration))}
+      onInput={(e) => seek(e.currentTarget.valueAsNumber)}
+    />
+  </span>
+);
 
 export function SpeedButton({ tabIndex }: { tabIndex: number }) {
   const times = `${formatNumber(speed.value)}×`;

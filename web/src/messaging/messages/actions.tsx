@@ -47,13 +47,14 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     canReply(d) && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     link && { icon: 'link', name: t.copyLink, act: () => void copyUrl(link) },
-    !kept &&
-      !encrypted &&
-      forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
-    !kept &&
-      !encrypted &&
+    forwardable(d, message) && {
+      icon: 'forward',
+      name: t.forward,
+      act: () => void openForward(conversation, [message]),
+    },
+    !encrypted &&
       !isSaved(d) &&
-      forwardable(message) && {
+      forwardable(d, message) && {
         icon: 'bookmark',
         name: t.saveMessage,
         act: async () => (await import('./saved.ts')).saveMessage(conversation, seq),

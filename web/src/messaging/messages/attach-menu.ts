@@ -3,18 +3,15 @@
 import { h } from 'preact';
 import type { Dialog } from '../../store/dialog.ts';
 import { pickFiles } from '../../components/file-picker.ts';
-import { pickSticker } from '../stickers/entry.tsx';
 import { isEncrypted } from '../../store/encrypted.ts';
-import { menuPosition, openMenu } from '../../ui/menu.tsx';
+import { openMenu } from '../../ui/menu.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
 
 export function attachMenu(event: Event, dialog: Dialog) {
-  const at = menuPosition(event);
   openMenu(event, t.add, [
     { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
     { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
-    { icon: 'sticker', name: t.sticker, act: () => void pickSticker(at, dialog.conversation_id!) },
     !isEncrypted(dialog.conversation_id) && {
       icon: 'poll',
       name: t.poll,

@@ -1,6 +1,6 @@
 // The message composer. Unsent text is saved as a draft and synced to the user's other devices.
 
-import { batch, useSignal } from '@preact/signals';
+import { batch } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '@kith/sdk/types';
@@ -17,15 +17,15 @@ import { onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
 import { useFileDrop } from '../../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
-import { StickerButton } from '../stickers/entry.tsx';
+import { recordingIn } from '../files/recordings.ts';
 import { isSendKey } from '../../ui/appearance.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { focusComposer } from '../../ui/keyboard.ts';
 import { Lazy } from '../../ui/lazy.tsx';
+import { menuPosition } from '../../ui/menu.tsx';
 import { t } from '../../i18n/index.ts';
 import { attachMenu } from './attach-menu.ts';
 import { setDraft, draftIn, saveDraft, inlineQueryPattern, maxTextLength } from '../../store/drafts.ts';
-import { pickEmoji } from './pick-emoji.ts';
 import { PreviewText } from '../../components/text/bidi.tsx';
 import {
   asText,
@@ -140,7 +140,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const field = useRef<HTMLTextAreaElement>(null);
   const told = useRef(0);
   const caret = useRef<number>(undefined);
-  const recording = useSignal(false);
+  const recording = recordingIn(conversation).value;
   const dragged = useFileDrop(d, !asks);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
@@ -168,6 +168,11 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const insert = (words: string) => {
     const { selectionStart: from, selectionEnd: to } = field.current!;
     put({ ...replace(begunIn(conversation), from, to, words), caret: from + words.length });
+  };
+  const emojiOnly = Boolean(edits || asks);
+  const openPanel = async (event: Event) => {
+    const at = menuPosition(event);
+    await (await import('./emoji-panel.tsx')).openEmojiPanel(at, field.current!, { conversation, insert, emojiOnly });
   };
   const mentions = useMentions(d, written, put);
   const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation));
@@ -287,13 +292,12 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
           quiet
         />
       )}
-      {!text && !edits && !asks && <StickerButton conversation={conversation} />}
       <button
         type="button"
         class="icon"
-        aria-label={t.emoji}
+        aria-label={emojiOnly ? t.emoji : t.emojiPanel}
         aria-haspopup="dialog"
-        onClick={(e) => void pickEmoji(e, insert, field.current!)}
+        onClick={(e) => void openPanel(e)}
       >
         <Icon name="smile" />
       </button>
@@ -318,25 +322,14 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
             class="icon send"
             aria-label={t.record}
             onClick={(e) => {
-              recording.value = e.detail < 2; /* Ignore the second click of a double click on Send. */
+              // Ignore the second click of a double click on Send.
+              if (e.detail < 2) void recorder().then((m) => field.current && m.startRecording(conversation));
             }}
           >
             <Icon name="mic" />
           </button>
         ))}
-      {recording.value && (
-        <Lazy
-          load={recorder}
-          name="Recorder"
-          props={{
-            conversation,
-            end: () => {
-              recording.value = false;
-            },
-          }}
-          quiet
-        />
-      )}
+      {recording && <Lazy load={recorder} name="Recorder" props={{ conversation, recording }} quiet />}
       {dragged && (
         <p class="drop">
           <Icon name="attach" />

@@ -1,28 +1,115 @@
 // The sheet for forwarding messages to one or more chats.
 
-import { isSaved } from '../../store/dialog.ts';
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import { lastSeq, type Message } from '@kith/sdk/log';
+import { isSaved, type Dialog } from '../../store/dialog.ts';
+import { maxTextLength } from '../../store/drafts.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { enqueue } from '../../store/outbox.ts';
-import { archived, chats } from '../../store/state.ts';
+import { archived, chats, log } from '../../store/state.ts';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
 import { t } from '../../i18n/index.ts';
 import { may } from '../../store/permissions.ts';
-import { savedDialog, withSavedChat } from './saved.ts';
 import { ChatChecklist } from '../../components/chat-checklist.tsx';
+import { asText } from '../../components/text/entities.ts';
+import { parseMarkdown } from '../../components/text/markdown.ts';
+import { copyable } from './forward.ts';
+import { downloadCopies, sendCopies } from './forward-copy.ts';
+import { openSavedChat, savedDialog, withSavedChat } from './saved.ts';
 import { clearSelection } from './selection.ts';
 
-export function Forward({ conversation, seqs }: { conversation: number; seqs: number[] }) {
-  const forward = (ids: readonly number[]) => {
+/** targets returns the chats that the user can send to, with saved messages first. */
+const targets = (withEncrypted: boolean): Dialog[] => [
+  savedDialog(),
+  ...[...chats.value, ...archived.value].filter(
+    (d) => may(d, 'send') && !isSaved(d) && (withEncrypted || !isEncrypted(d.conversation_id)),
+  ),
+];
+
+export function Forward({ conversation, messages }: { conversation: number; messages: readonly Message[] }) {
+  const comment = useSignal('');
+  const busy = useSignal(false);
+  const problem = useSignal('');
+  const closed = useRef(false);
+  useEffect(
+    () => () => {
+      closed.current = true;
+    },
+    [],
+  );
+  const mayCopy = messages.every(copyable);
+  const needsCopy = (to: number) => isEncrypted(conversation) || isEncrypted(to);
+  const losesEncryption = (ids: readonly number[]) => isEncrypted(conversation) && !ids.every((id) => isEncrypted(id));
+
+  const forward = async (picked: readonly number[]) => {
+    const ids = new Set(await Promise.all(picked.map((id) => id || openSavedChat())));
+    const copies = [...ids].some(needsCopy) ? await downloadCopies(conversation, messages) : [];
+    if (closed.current) return; // The user canceled during the download.
+    closeSheet();
     clearSelection();
-    for (const id of ids)
-      void enqueue('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
-    if (ids.length === 1 && ids[0] !== conversation) navigate(toChat(ids[0]!));
+    const seqs = messages.map((m) => m.seq);
+    for (const id of ids) {
+      sendComment(id, comment.value);
+      if (needsCopy(id)) sendCopies(id, copies);
+      else void enqueue('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
+    }
+    if (ids.size === 1 && !ids.has(conversation)) navigate(toChat([...ids][0]!));
   };
-  return <ChatPicker title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
+  const submit = async (picked: readonly number[]) => {
+    if (busy.value) return;
+    busy.value = true;
+    problem.value = '';
+    await forward(picked).catch((error: Error) => {
+      problem.value = error.message || t.notLoadedWhy;
+    });
+    busy.value = false;
+  };
+
+  return (
+    <Sheet title={t.forwardTo(messages.length)}>
+      <ChatChecklist
+        among={targets(mayCopy)}
+        action={(ids) => (busy.value ? t.loading : losesEncryption(ids) ? t.forwardUnencrypted : t.forward)}
+        done={(ids) => void submit(ids)}
+        below={(ids) => (
+          <>
+            {!mayCopy && targets(true).length > targets(false).length && <p class="small soft">{t.notForEncrypted}</p>}
+            {(problem.value || losesEncryption(ids)) && (
+              <p class="small error-text" role="alert">
+                {problem.value || t.forwardLosesEncryption}
+              </p>
+            )}
+            <label class="field">
+              <input
+                dir="auto"
+                maxLength={maxTextLength}
+                placeholder={t.forwardComment}
+                aria-label={t.forwardComment}
+                value={comment.value}
+                onInput={(e) => {
+                  comment.value = e.currentTarget.value;
+                }}
+              />
+            </label>
+          </>
+        )}
+      />
+    </Sheet>
+  );
 }
 
-/** ChatPicker is a multi-select list of the chats that the user can send to, with saved messages first. */
+function sendComment(conversation_id: number, text: string) {
+  if (!text.trim()) return;
+  void enqueue(
+    'Messages.Send',
+    { conversation_id, content: { text: asText(parseMarkdown({ text })) } },
+    { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
+  );
+}
+
+/** ChatPicker is a multi-select list of the unencrypted chats that the user can send to. */
 export function ChatPicker({
   title,
   action,
@@ -32,10 +119,6 @@ export function ChatPicker({
   action: string;
   done: (ids: readonly number[]) => void;
 }) {
-  const others = [...chats.value, ...archived.value].filter(
-    (d) => may(d, 'send') && !isSaved(d) && !isEncrypted(d.conversation_id),
-  );
-  const saved = savedDialog();
   const picked = (ids: readonly number[]) => {
     closeSheet();
     if (ids.includes(0)) void withSavedChat((created) => done([...new Set(ids.map((id) => id || created))]));
@@ -43,7 +126,7 @@ export function ChatPicker({
   };
   return (
     <Sheet title={title}>
-      <ChatChecklist among={[saved, ...others]} action={action} done={picked} />
+      <ChatChecklist among={targets(false)} action={action} done={picked} />
     </Sheet>
   );
 }

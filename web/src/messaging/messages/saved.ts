@@ -10,10 +10,14 @@ import { dialogs } from '../../store/state.ts';
 export const savedDialog = (): Dialog =>
   [...dialogs.value.values()].find(isSaved) ?? { conversation_id: 0, info: { type: 'SAVED' } };
 
+/** openSavedChat returns the chat's ID, and creates the chat if needed. */
+export const openSavedChat = async () =>
+  savedDialog().conversation_id || (await call('SavedMessages.Open', {})).conversation_id!;
+
 /** withSavedChat calls `act` with the chat's ID, creating the chat if needed. It shows an error if that fails. */
 export async function withSavedChat(act: (id: number) => void) {
   try {
-    act(savedDialog().conversation_id || (await call('SavedMessages.Open', {})).conversation_id!);
+    act(await openSavedChat());
   } catch (e) {
     lastError.value = (e as KithError).message;
   }

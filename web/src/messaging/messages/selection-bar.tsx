@@ -2,7 +2,6 @@
 
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../../store/dialog.ts';
-import { isEncrypted } from '../../store/encrypted.ts';
 import type { Message } from '@kith/sdk/log';
 import { enqueue } from '../../store/outbox.ts';
 import { authorOf } from '../../store/titles.ts';
@@ -31,7 +30,6 @@ export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages
       clearSelection();
     };
   }, [conversation]);
-  const seqs = messages.map((m) => m.seq);
   const none = !messages.length;
   const copy = () => {
     void navigator.clipboard.writeText(textOfMessages(d, messages));
@@ -54,8 +52,8 @@ export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages
             class="icon"
             aria-label={t.forward}
             title={t.forward}
-            disabled={none || isEncrypted(conversation) || !messages.every(forwardable)}
-            onClick={() => void openForward(conversation, seqs)}
+            disabled={none || !messages.every((m) => forwardable(d, m))}
+            onClick={() => void openForward(conversation, messages)}
           >
             <Icon name="forward" />
           </button>

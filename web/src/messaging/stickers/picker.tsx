@@ -1,11 +1,12 @@
 // The sticker picker: recent stickers, followed by every installed pack.
 
+import { useEffect } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
 import type { Sticker, StickerPack } from '@kith/sdk/types';
 import { t } from '../../i18n/index.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { closeMenu, openMenu, type MenuPosition } from '../../ui/menu.tsx';
+import { closeMenu } from '../../ui/menu.tsx';
 import { StickerImage, useNearViewport } from './image.tsx';
 import { openEditor, openPack } from './pack.tsx';
 import { isBuiltin, library, sendSticker, titleOf, usePack } from './state.ts';
@@ -16,17 +17,14 @@ const columns = 4;
 
 type Choose = (sticker: Sticker) => void;
 
-export function openPicker(at: MenuPosition, conversation: number) {
-  library.refresh(); // Changes to other users' packs cause no event.
+/** StickerPicker offers only the built-in pack in encrypted chats, where the server cannot grant access to other images. */
+export function StickerPicker({ conversation }: { conversation: number }) {
+  useEffect(() => library.refresh(), []); // Changes to other users' packs cause no event.
   const choose: Choose = (sticker) => {
     closeMenu();
     sendSticker(conversation, sticker);
   };
-  openMenu(at, t.stickers, [], <Picker choose={choose} builtinOnly={isEncrypted(conversation)} />);
-}
-
-/** Picker offers only the built-in pack in encrypted chats, where the server cannot grant access to other images. */
-function Picker({ choose, builtinOnly }: { choose: Choose; builtinOnly: boolean }) {
+  const builtinOnly = isEncrypted(conversation);
   const packs = library.value.packs?.filter((pack) => !builtinOnly || isBuiltin(pack)) ?? [];
   const recent = builtinOnly ? [] : (library.value.recent ?? []);
   return (
@@ -47,7 +45,7 @@ function Picker({ choose, builtinOnly }: { choose: Choose; builtinOnly: boolean 
             </button>
           ))}
         </nav>
-        <button type="button" class="button little" autofocus onClick={() => openEditor({})}>
+        <button type="button" class="button little" onClick={() => openEditor({})}>
           <Icon name="plus" small />
           {strings.newPack}
         </button>

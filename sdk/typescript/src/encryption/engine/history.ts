@@ -32,6 +32,7 @@ export interface Row {
   n?: number;
   content?: Content;
   reply_to?: string;
+  forwarded?: boolean;
   files?: string[];
   edit?: { seq: number; at: number; payload: string; key?: string };
   reactions?: { by: string; seq: number; at: number; emojis: string[] }[];
@@ -83,6 +84,7 @@ function bodyOf(row: Row): LocalMessage {
     content: status ? { encrypted: {} } : row.content,
     ...{ status, auto_delete_seconds, ttl_seconds, covered, edited: edit?.seq, edited_at: edit?.at },
     ...(ttl_seconds && { expires_at }),
+    ...(row.forwarded && { forwarded: {} }),
   };
 }
 
@@ -127,6 +129,7 @@ export async function addPayload(
   if (payload.type !== 'message') return addChange(ctx, chat, { ...row, hidden: true }, payload.target);
   row.content ??= payload.content;
   row.reply_to = payload.reply_to;
+  row.forwarded = payload.forwarded;
   for (const seq of (row.id && entry.changes) || []) applyChange(row, await getRow(ctx, chat, seq));
   await saveRow(ctx, chat, row, isNew);
   if (row.reactions) emitReactions(ctx, chat, row, ctx.me);

@@ -31,6 +31,7 @@ const payload = v.variant('type', [
     id,
     content,
     reply_to: v.optional(text(64)),
+    forwarded: v.optional(v.boolean()),
     files: v.nullish(v.record(fileRef, fileKey)),
     at: v.optional(count()),
     ttl_seconds: v.optional(count(maxTimerSeconds)),

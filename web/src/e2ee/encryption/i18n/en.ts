@@ -8,7 +8,7 @@ export const en = {
   encryptedFacts: [
     'Only the people in this chat can read its messages',
     'Messages stay on your devices. The server erases them after delivery',
-    'A new device shows only new messages, unless you restore a backup',
+    'A new device gets earlier messages from your other device or your backup',
   ],
   secretFacts: [
     'End-to-end encrypted',
@@ -17,7 +17,7 @@ export const en = {
     'Messages can’t be forwarded',
   ],
   unavailable:
-    'The server can’t read this chat, so polls, pins, forwarding, scheduling, link previews, translation and assistants don’t work here. Files can be downloaded for 30 days.',
+    'The server can’t read this chat, so polls, pins, scheduling, link previews, translation and assistants don’t work here. Files can be downloaded for 30 days.',
   openOrdinaryChat: 'Open ordinary chat',
   waits: {
     pending: (name: string) => `Waiting for ${name} to join. Your messages will be sent when they do.`,
@@ -103,6 +103,21 @@ export const en = {
   typeCode: 'Enter the confirmation code that the new device shows.',
   link: 'Link device',
   approved: 'The new device will be linked in a moment.',
+  linked: 'Device linked',
+  linkedWithBackup:
+    'Your messages are being restored from the backup. To get any that are newer, open Settings > Encryption on another linked device, and choose Transfer message history.',
+  linkedWithoutBackup:
+    'To see earlier messages here, open Settings > Encryption on another linked device, and choose Transfer message history.',
+  transferHistory: 'Transfer message history',
+  transferRowHint: 'To the device that you linked last',
+  transferHint: 'Except secret chats and disappearing messages',
+  transferDescription:
+    'Your encrypted chats will be copied to your newly linked device, except secret chats and disappearing messages. The server can’t read them, and deletes them after the transfer or after a day.',
+  transfer: 'Transfer',
+  transferring: 'Transferring…',
+  transferred: 'Open the app on your new device within a day to finish the transfer.',
+  keepOpen: 'Keep this tab open until your messages appear there.',
+  historyNotRestored: 'Couldn’t restore your messages. Reload the page to try again.',
   cannotApprove: 'Open this link on a device that is already linked.',
   reset: 'Reset encryption keys',
   resetHint: 'If your recovery key is lost or stolen',

@@ -5,11 +5,10 @@ export const zh: Strings = {
   encryptedFacts: [
     '只有此聊天的成员能阅读消息',
     '消息保存在你的设备上，送达后即从服务器删除',
-    '除非恢复备份，否则新设备只显示新消息',
+    '新设备可从你的其他设备或备份获取以前的消息',
   ],
   secretFacts: ['端到端加密', '只保存在两台设备上：此设备和对方的设备', '消息可以定时销毁', '消息无法转发'],
-  unavailable:
-    '服务器无法读取此聊天，因此不支持投票、置顶消息、转发、定时发送、链接预览、翻译和助手。文件可在 30 天内下载。',
+  unavailable: '服务器无法读取此聊天，因此不支持投票、置顶消息、定时发送、链接预览、翻译和助手。文件可在 30 天内下载。',
   openOrdinaryChat: '打开普通聊天',
   waits: {
     pending: (name) => `正在等待${name}加入。对方加入后，你的消息就会发出。`,
@@ -83,6 +82,20 @@ export const zh: Strings = {
   typeCode: '请输入新设备上显示的确认码。',
   link: '关联设备',
   approved: '新设备即将完成关联。',
+  linked: '设备已关联',
+  linkedWithBackup:
+    '正在从备份恢复消息。如需更新的消息，请在另一台已关联的设备上打开“设置 > 加密”，选择“迁移聊天记录”。',
+  linkedWithoutBackup: '如需在此查看以前的消息，请在另一台已关联的设备上打开“设置 > 加密”，选择“迁移聊天记录”。',
+  transferHistory: '迁移聊天记录',
+  transferRowHint: '迁移到最近关联的设备',
+  transferHint: '不含私密聊天和限时消息',
+  transferDescription:
+    '你的加密聊天将复制到新关联的设备，不含私密聊天和限时消息。服务器无法读取这些内容，并会在迁移完成后或一天后删除。',
+  transfer: '迁移',
+  transferring: '正在迁移…',
+  transferred: '请在一天内在新设备上打开应用以完成迁移。',
+  keepOpen: '在消息出现在新设备上之前，请勿关闭此标签页。',
+  historyNotRestored: '无法恢复消息。请刷新页面重试。',
   cannotApprove: '请在已关联的设备上打开此链接。',
   reset: '重置加密密钥',
   resetHint: '适用于恢复密钥丢失或被盗的情况',
