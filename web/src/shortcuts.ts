@@ -19,8 +19,9 @@ export function handleShortcut(event: KeyboardEvent) {
 }
 
 function actionOf({ key, code, altKey, ctrlKey, metaKey, shiftKey }: KeyboardEvent): (() => unknown) | undefined {
+  const isF = /^[ -~]$/.test(key) ? key.toLowerCase() === 'f' : code === 'KeyF'; // Also on a Cyrillic layout.
   if ((metaKey || ctrlKey) && key === 'k') return focusSearch;
-  if ((metaKey || ctrlKey) && code === 'KeyF' && !altKey && !shiftKey) return chatSearchAction();
+  if ((metaKey || ctrlKey) && isF && !altKey && !shiftKey) return chatSearchAction();
   if ((metaKey || ctrlKey) && key === '/') return openShortcuts;
   if (key === '?' && !acceptsText(document.activeElement!)) return openShortcuts;
   if (altKey && key === 'ArrowDown') return () => step(1);

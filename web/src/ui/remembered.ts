@@ -21,7 +21,7 @@ export const useScrollMemory = (key: string) =>
   useCallback((box: HTMLElement | null) => (box ? rememberScroll(box, key) : undefined), [key]);
 
 function rememberScroll(box: HTMLElement, key: string) {
-  let deadline = 0; // Until then, the position is being restored.
+  let deadline = Date.now() + maxRestoreDelay; // Until then, the position is being restored.
   let wasHidden = true;
   const restore = () => {
     const isHidden = !box.clientHeight; // On a phone, an open chat hides the list.
@@ -35,14 +35,20 @@ function rememberScroll(box: HTMLElement, key: string) {
   const save = () => {
     if (box.clientHeight && Date.now() > deadline) positions.set(key, box.scrollTop);
   };
+  const cancelRestore = () => {
+    deadline = 0;
+  };
+  const stop = new AbortController();
+  const options = { signal: stop.signal, passive: true };
   const sizes = new ResizeObserver(restore);
   const rows = new MutationObserver(() => deadline && restore());
   sizes.observe(box);
   rows.observe(box, { childList: true, subtree: true });
-  box.addEventListener('scroll', save);
+  box.addEventListener('scroll', save, options);
+  for (const type of ['wheel', 'pointerdown', 'keydown']) box.addEventListener(type, cancelRestore, options);
   return () => {
     sizes.disconnect();
     rows.disconnect();
-    box.removeEventListener('scroll', save);
+    stop.abort();
   };
 }
