@@ -76,7 +76,7 @@ for (const colorScheme of ['light', 'dark']) {
       location.hash = `#/people/${id}`;
     }, bob.id);
     for (const sheet of ['Add friend', 'Add to contacts', 'Block']) {
-      await page.getByRole('button', { name: sheet, exact: true }).click();
+      await page.getByRole('button', { name: new RegExp(`^${sheet}`) }).click();
       await page.getByRole('dialog').waitFor();
       await look(sheet);
     }

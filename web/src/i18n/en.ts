@@ -1,5 +1,6 @@
 // English strings that several screens share. They define the type that every translation must match.
 
+import { formatDecimal } from './locale.ts';
 import { appName } from '../store/branding.ts';
 import { plural } from './plural.ts';
 
@@ -98,7 +99,7 @@ export const en = {
   members: plural('en', { one: '# member', other: '# members' }),
   subscribers: plural('en', { one: '# subscriber', other: '# subscribers' }),
   followers: plural('en', { one: '# follower', other: '# followers' }),
-  membersThere: (members: number, online: number) => `${en.members(members)}, ${online} online`,
+  membersThere: (members: number, online: number) => `${en.members(members)}, ${formatDecimal(online)} online`,
   online: 'online',
   lastSeen: (when: string) => `last seen ${when}`,
   roughly: {

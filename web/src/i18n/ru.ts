@@ -1,5 +1,6 @@
 // Russian strings that several screens share.
 
+import { formatDecimal } from './locale.ts';
 import { appName } from '../store/branding.ts';
 import type { Text } from './en.ts';
 import { russian as forms } from './plural.ts';
@@ -100,7 +101,7 @@ export const ru: Text = {
   members,
   subscribers: forms('# подписчик', '# подписчика', '# подписчиков'),
   followers: forms('# подписчик', '# подписчика', '# подписчиков'),
-  membersThere: (all, online) => `${members(all)}, ${online} в сети`,
+  membersThere: (all, online) => `${members(all)}, ${formatDecimal(online)} в сети`,
   online: 'в сети',
   lastSeen: (when) => `был(а) в сети: ${when}`,
   roughly: {

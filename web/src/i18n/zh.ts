@@ -1,5 +1,6 @@
 // Simplified Chinese strings that several screens share.
 
+import { formatDecimal } from './locale.ts';
 import { appName } from '../store/branding.ts';
 import type { Text } from './en.ts';
 import { chinese as count } from './plural.ts';
@@ -93,7 +94,7 @@ export const zh: Text = {
   members,
   subscribers: count('# 位订阅者'),
   followers: count('# 位粉丝'),
-  membersThere: (all, online) => `${members(all)}，${online} 人在线`,
+  membersThere: (all, online) => `${members(all)}，${formatDecimal(online)} 人在线`,
   online: '在线',
   lastSeen: (when) => `上次在线：${when}`,
   roughly: {

@@ -1,25 +1,46 @@
 // The optional features that the tenant offers. A feature that is off has no tab, button or setting, except to
 // manage what the user already has, such as a tribe that they joined earlier.
 
-import { computed } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
+import { sharedStorage } from '../api/http.ts';
 import { session } from '../api/session.ts';
 import { assistants } from './assistants.ts';
 import { nearbyEnabled } from './nearby.ts';
-import { userResource } from './resource.ts';
 import { tribes } from './state.ts';
+import { onEvent } from './sync.ts';
 
 export type Feature = 'friends' | 'followers' | 'tribes' | 'rooms' | 'public_chats' | 'phone_numbers';
 
-const features = userResource<Partial<Record<Feature, boolean>>>({
-  key: 'features',
-  initial: {},
-  events: [],
-  apply: (existing) => existing,
-  async fetcher() {
-    const response = await fetch(`/features.json?tenant=${encodeURIComponent(session()?.tenant ?? '')}`);
-    if (!response.ok) throw new Error(`features.json: status ${response.status}`);
-    return response.json();
-  },
+const storageKey = 'kith-features';
+
+/** A first visit waits this long for the features, in ms, so that tabs do not move after they appear. */
+const fetchTimeout = 3000;
+
+const features = signal<Partial<Record<Feature, boolean>>>({});
+
+/** loadFeatures resolves at once if an earlier visit saved the features. Each new connection refreshes them. */
+export async function loadFeatures() {
+  try {
+    features.value = JSON.parse(sharedStorage[storageKey] ?? '');
+  } catch {
+    await fetchFeatures(AbortSignal.timeout(fetchTimeout));
+  }
+}
+
+async function fetchFeatures(abort?: AbortSignal) {
+  const url = `/features.json?tenant=${encodeURIComponent(session()?.tenant ?? '')}`;
+  try {
+    const response = await fetch(url, { signal: abort });
+    if (!response.ok) return;
+    features.value = await response.json();
+    sharedStorage[storageKey] = JSON.stringify(features.value);
+  } catch {
+    /* The next connection retries. */
+  }
+}
+
+onEvent((event) => {
+  if (event.type === 'Connected') void fetchFeatures();
 });
 
 /** offers reports whether the tenant has a feature. It returns false until the list has loaded. */

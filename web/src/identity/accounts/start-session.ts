@@ -4,6 +4,7 @@
 import { reconnectOnChanges } from '../../api/reconnect.ts';
 import { inPortal, type Session } from '../../api/session.ts';
 import { startEncryption } from '../../components/loaders/start-encryption.ts';
+import { loadFeatures } from '../../store/features.ts';
 import { startPresence } from '../../store/presence.ts';
 import { startPush } from '../../messaging/push/entry.ts';
 import { startSync } from '../../store/sync.ts';
@@ -13,7 +14,7 @@ export async function startSession(session: Session) {
   reconnectOnChanges();
   if (inPortal) return startSync(session);
   startPresence();
-  await startSync(session);
+  await Promise.all([startSync(session), loadFeatures()]);
   startEncryption();
   startPush();
   if (import.meta.env.PROD && 'serviceWorker' in navigator) import('../../offline.ts').catch(() => {}); // If offline, the next page load retries.

@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 
 const days = plural('en', { one: '# day', other: '# days' });
@@ -13,7 +14,7 @@ export const en = {
   afreshAsk: 'Clear this chat?',
   afreshDescription: 'All questions and answers here will be deleted, and the assistant will forget them.',
   gone: 'This assistant is no longer available',
-  tooLong: (max: number) => `Questions can be up to ${max} characters`,
+  tooLong: (max: number) => `Questions can be up to ${formatDecimal(max)} characters`,
   fewLeft: plural('en', { one: '# question left today', other: '# questions left today' }),
   noneLeft: 'Question limit reached. Try again later.',
 
@@ -116,7 +117,7 @@ export const en = {
   neverReads: 'Assistants never read protected or disappearing messages, or messages from people who opted out.',
   model: 'Model',
   leftToday: 'Left today',
-  leftOf: (left: number, all: number) => `${left} of ${all} questions`,
+  leftOf: (left: number, all: number) => `${formatDecimal(left)} of ${formatDecimal(all)} questions`,
   noFix: 'Couldn’t get your location',
   letRead: (name: string) => `Share with ${name}`,
   findChat: 'Search chats and tribes',

@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { russian } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -13,7 +14,7 @@ export const ru: Strings = {
   afreshAsk: 'Очистить чат?',
   afreshDescription: 'Все вопросы и ответы этой беседы будут удалены, и ассистент их забудет.',
   gone: 'Ассистент больше недоступен',
-  tooLong: (max) => `Максимум символов в вопросе: ${max}`,
+  tooLong: (max) => `Максимум символов в вопросе: ${formatDecimal(max)}`,
   fewLeft: russian('На сегодня остался # вопрос', 'На сегодня осталось # вопроса', 'На сегодня осталось # вопросов'),
   noneLeft: 'Лимит вопросов исчерпан. Попробуйте позже.',
 
@@ -111,7 +112,7 @@ export const ru: Strings = {
     'Ассистент никогда не читает защищённые и исчезающие сообщения, а также сообщения тех, кто этого не разрешает.',
   model: 'Модель',
   leftToday: 'Вопросы',
-  leftOf: (left, all) => `осталось ${left} из ${all} на сегодня`,
+  leftOf: (left, all) => `осталось ${formatDecimal(left)} из ${formatDecimal(all)} на сегодня`,
   noFix: 'Не удалось определить геопозицию',
   letRead: (name) => `${name}: доступ к чату`,
   findChat: 'Поиск чатов и племён',

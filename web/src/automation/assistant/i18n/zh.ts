@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { chinese } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -11,7 +12,7 @@ export const zh: Strings = {
   afreshAsk: '清空对话？',
   afreshDescription: '这段对话的所有问题和回答都会被删除，助手也不再记得它们。',
   gone: '该助手已下线',
-  tooLong: (max) => `一个问题最多 ${max} 个字符`,
+  tooLong: (max) => `一个问题最多 ${formatDecimal(max)} 个字符`,
   fewLeft: chinese('今天还可以提 # 个问题'),
   noneLeft: '提问次数已达上限，请稍后再试。',
 
@@ -97,7 +98,7 @@ export const zh: Strings = {
   neverReads: '助手不会读取受保护消息、限时消息及发送者未授权的消息。',
   model: '模型',
   leftToday: '今日剩余',
-  leftOf: (left, all) => `${left} 个问题，共 ${all} 个`,
+  leftOf: (left, all) => `${formatDecimal(left)} 个问题，共 ${formatDecimal(all)} 个`,
   noFix: '无法获取位置',
   letRead: (name) => `允许 ${name} 读取`,
   findChat: '搜索聊天或部落',

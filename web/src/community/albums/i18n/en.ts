@@ -1,5 +1,6 @@
 // English strings for albums. The other languages must match this type.
 
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 
 export const en = {
@@ -19,7 +20,7 @@ export const en = {
   everybodyAdds: 'shared album',
   add: 'Add photos',
   notAll: 'Some files were skipped because they aren’t supported photos or videos.',
-  full: (n: number) => `An album can have up to ${n} photos.`,
+  full: (n: number) => `An album can have up to ${formatDecimal(n)} photos.`,
   onWeb: 'Anyone on the web, including search engines, can see this album and the photos you add.',
   forEverybody: 'Anyone on this server can see this album and the photos you add.',
   more: 'Show more',

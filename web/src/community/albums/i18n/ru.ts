@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -18,7 +19,7 @@ export const ru: Strings = {
   everybodyAdds: 'общий альбом',
   add: 'Добавить фото',
   notAll: 'Часть файлов не добавлена: формат не поддерживается.',
-  full: (n) => `В альбом можно добавить до ${n} фото.`,
+  full: (n) => `В альбом можно добавить до ${formatDecimal(n)} фото.`,
   onWeb: 'Этот альбом и ваши фото в нём видны всем в интернете, включая поисковики.',
   forEverybody: 'Этот альбом и ваши фото в нём видны всем на сервере.',
   more: 'Показать ещё',

@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -18,7 +19,7 @@ export const zh: Strings = {
   everybodyAdds: '共享相册',
   add: '添加照片',
   notAll: '部分文件格式不受支持，未能添加。',
-  full: (n) => `每个相册最多 ${n} 张照片。`,
+  full: (n) => `每个相册最多 ${formatDecimal(n)} 张照片。`,
   onWeb: '此相册及你添加的照片全网公开，可被搜索引擎收录。',
   forEverybody: '此相册及你添加的照片对本服务器所有用户可见。',
   more: '显示更多',

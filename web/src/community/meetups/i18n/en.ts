@@ -1,5 +1,6 @@
 // English strings for meetups, which the UI calls events. The other languages must match this type.
 
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 
 const ordinals = new Intl.PluralRules('en', { type: 'ordinal' });
@@ -81,7 +82,7 @@ export const en = {
   noRecent: 'No recent events',
   noneOfMine: 'No upcoming events',
   noneOfMineDescription: 'Events you organize or RSVP to will appear here.',
-  onlyFirst: (n: number) => `Showing the first ${n}.`,
+  onlyFirst: (n: number) => `Showing the first ${formatDecimal(n)}.`,
   needsConnection: 'Events will load when you reconnect.',
   isGone: 'Event no longer available',
 

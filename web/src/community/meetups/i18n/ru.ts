@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { russian } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -76,7 +77,7 @@ export const ru: Strings = {
   noRecent: 'Недавних мероприятий нет',
   noneOfMine: 'Ничего не запланировано',
   noneOfMineDescription: 'Здесь появятся мероприятия, которые вы создали или на которые записались.',
-  onlyFirst: (n) => `Показаны первые ${n}.`,
+  onlyFirst: (n) => `Показаны первые ${formatDecimal(n)}.`,
   needsConnection: 'Мероприятия загрузятся после подключения.',
   isGone: 'Мероприятие недоступно',
 

@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { chinese } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -75,7 +76,7 @@ export const zh: Strings = {
   noRecent: '最近没有举行活动',
   noneOfMine: '近期没有活动',
   noneOfMineDescription: '你组织或报名的活动会显示在这里。',
-  onlyFirst: (n) => `只显示前 ${n} 个。`,
+  onlyFirst: (n) => `只显示前 ${formatDecimal(n)} 个。`,
   needsConnection: '联网后即可查看活动。',
   isGone: '活动已删除或不可见',
 

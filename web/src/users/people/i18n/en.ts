@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { appName } from '../../../store/branding.ts';
 
 export const en = {
@@ -107,7 +108,7 @@ export const en = {
   },
   nobodyElse: 'Because of your age, others can’t send requests',
   noNewcomers: 'Requests are also turned off',
-  exceptions: (n: number) => (n === 1 ? '1 exception' : `${n} exceptions`),
+  exceptions: (n: number) => (n === 1 ? '1 exception' : `${formatDecimal(n)} exceptions`),
   always: 'Always allow',
   never: 'Never allow',
   addPeople: 'Add people',
@@ -182,17 +183,18 @@ export const en = {
     here: 'Choose from this device',
     empty: 'No phone numbers found. Choose a .vcf file.',
     tooLarge: 'This file is too large.',
-    ready: (n: number) => (n === 1 ? '1 phone number ready to import.' : `${n} phone numbers ready to import.`),
-    cut: (n: number) => `Only the first ${n} contacts are used.`,
+    ready: (n: number) =>
+      n === 1 ? '1 phone number ready to import.' : `${formatDecimal(n)} phone numbers ready to import.`,
+    cut: (n: number) => `Only the first ${formatDecimal(n)} contacts are used.`,
     without: (n: number) =>
       n === 1
         ? '1 number has no country code. Enter a code to include it:'
         : `${n} numbers have no country code. Enter a code to include them:`,
-    unreadable: (n: number) => (n === 1 ? '1 invalid number skipped.' : `${n} invalid numbers skipped.`),
+    unreadable: (n: number) => (n === 1 ? '1 invalid number skipped.' : `${formatDecimal(n)} invalid numbers skipped.`),
     country: 'Country code, such as +44',
     agree: 'Agree and import',
     look: 'Import',
-    looking: (sent: number, all: number) => `Uploaded ${sent} of ${all}…`,
+    looking: (sent: number, all: number) => `Uploaded ${formatDecimal(sent)} of ${formatDecimal(all)}…`,
     found: `Contacts on ${appName}`,
     noneFound: 'No matches yet. Some people may join later, or can only be found by their own contacts.',
     forget: 'Delete imported contacts',
@@ -267,7 +269,7 @@ export const en = {
   followersTitle: 'Followers',
   followedTitle: 'Following',
   followedBy: (name: string) => `Followed by ${name}`,
-  follows: (n: number) => `${n} following`,
+  follows: (n: number) => `${formatDecimal(n)} following`,
   wantToFollow: 'Follow requests',
   nobodyHere: 'No one yet',
   removeFollower: 'Remove',

@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { appName } from '../../../store/branding.ts';
 import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
@@ -176,14 +177,14 @@ export const ru: Strings = {
     here: 'Выбрать на этом устройстве',
     empty: 'Номера не найдены. Выберите файл .vcf.',
     tooLarge: 'Файл слишком большой.',
-    ready: (n) => `Номеров для импорта: ${n}.`,
-    cut: (n) => `Учитываются только первые контакты: ${n}.`,
+    ready: (n) => `Номеров для импорта: ${formatDecimal(n)}.`,
+    cut: (n) => `Учитываются только первые контакты: ${formatDecimal(n)}.`,
     without: (n) => `Номеров без кода страны: ${n}. Если они из вашей страны, укажите её код:`,
-    unreadable: (n) => `Неполных номеров: ${n}. Они пропущены.`,
+    unreadable: (n) => `Неполных номеров: ${formatDecimal(n)}. Они пропущены.`,
     country: 'Код страны, например +7',
     agree: 'Разрешить и загрузить',
     look: 'Загрузить',
-    looking: (sent, all) => `Загружено ${sent} из ${all}…`,
+    looking: (sent, all) => `Загружено ${formatDecimal(sent)} из ${formatDecimal(all)}…`,
     found: `Контакты в ${appName}`,
     noneFound:
       'Пока никого. Кто-то зарегистрируется позже, а кого-то можно найти, только если у него есть и ваш номер.',
@@ -259,7 +260,7 @@ export const ru: Strings = {
   followersTitle: 'Подписчики',
   followedTitle: 'Подписки',
   followedBy: (name) => `Подписки: ${name}`,
-  follows: (n) => `подписки: ${n}`,
+  follows: (n) => `подписки: ${formatDecimal(n)}`,
   wantToFollow: 'Заявки на подписку',
   nobodyHere: 'Пока никого',
   removeFollower: 'Удалить',

@@ -1,3 +1,4 @@
+import { formatDecimal } from '../../../i18n/locale.ts';
 import { appName } from '../../../store/branding.ts';
 import type { Strings } from './en.ts';
 
@@ -79,7 +80,7 @@ export const zh: Strings = {
   },
   nobodyElse: '因你的年龄，其他人无法发送请求',
   noNewcomers: '同时不接收任何请求',
-  exceptions: (n) => `${n} 个例外`,
+  exceptions: (n) => `${formatDecimal(n)} 个例外`,
   always: '始终允许',
   never: '始终不允许',
   addPeople: '添加',
@@ -150,14 +151,14 @@ export const zh: Strings = {
     here: '从此设备中选择',
     empty: '未找到手机号，请选择 .vcf 文件。',
     tooLarge: '文件过大。',
-    ready: (n) => `可导入 ${n} 个号码。`,
-    cut: (n) => `只使用前 ${n} 位联系人。`,
+    ready: (n) => `可导入 ${formatDecimal(n)} 个号码。`,
+    cut: (n) => `只使用前 ${formatDecimal(n)} 位联系人。`,
     without: (n) => `${n} 个号码没有国家代码。如果它们属于你的国家，请填写代码：`,
-    unreadable: (n) => `${n} 个号码不完整，已略过。`,
+    unreadable: (n) => `${formatDecimal(n)} 个号码不完整，已略过。`,
     country: '国家代码，例如 +86',
     agree: '同意并导入',
     look: '导入',
-    looking: (sent, all) => `已上传 ${sent} / ${all}…`,
+    looking: (sent, all) => `已上传 ${formatDecimal(sent)} / ${formatDecimal(all)}…`,
     found: `已加入 ${appName} 的联系人`,
     noneFound: '暂未找到。对方可能尚未注册，或仅允许其联系人搜索。',
     forget: '删除已导入的通讯录',
@@ -231,7 +232,7 @@ export const zh: Strings = {
   followersTitle: '粉丝',
   followedTitle: '关注',
   followedBy: (name) => `${name}的关注`,
-  follows: (n) => `关注 ${n} 人`,
+  follows: (n) => `关注 ${formatDecimal(n)} 人`,
   wantToFollow: '关注申请',
   nobodyHere: '暂无用户',
   removeFollower: '移除',
