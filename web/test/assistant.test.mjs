@@ -44,6 +44,7 @@ const agrees = (person) => person.call('Consents.Give', { request_id: 'agree', p
 const button = ({ page }, name) => page.getByRole('button', { name, exact: true });
 
 async function opensTalk({ page }) {
+  await page.getByRole('link', { name: /^Chats/ }).click();
   await page.getByRole('link', { name: 'Ask', exact: true }).click();
   await page.getByRole('link', { name: /^Sage/ }).click();
 }

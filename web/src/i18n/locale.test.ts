@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { combineLocale, dateTimeFormat, formatDecimal, formatQuantity } from './locale.ts';
+import { combineLocale, dateTimeFormat, firstDayOfWeek, formatDecimal, formatQuantity } from './locale.ts';
 
 const at = Date.UTC(2027, 2, 4, 14, 5);
 
@@ -18,6 +18,15 @@ test.each([
       .replace(/\s/g, ' ');
   expect(format({ day: 'numeric', month: 'long' })).toBe(date);
   expect(format({ hour: '2-digit', minute: '2-digit' })).toBe(time);
+});
+
+test.each([
+  ['en-US', 0],
+  ['de-CH', 1],
+  ['C', 1],
+])('the week in a browser with %s starts on day %d', (language, day) => {
+  vi.stubGlobal('navigator', { language });
+  expect(firstDayOfWeek()).toBe(day);
 });
 
 test('numbers have the separators of the browser, and the units of the UI language', () => {

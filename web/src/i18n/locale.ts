@@ -16,6 +16,16 @@ export function writesMonthFirst(locale = browserLocale()): boolean {
   return types.indexOf('month') < types.indexOf('day');
 }
 
+interface WeekInfo {
+  firstDay: number;
+}
+
+/** firstDayOfWeek returns 0 for Sunday. It returns Monday in a browser without week data. */
+export function firstDayOfWeek(): number {
+  const locale = new Intl.Locale(browserLocale()) as { getWeekInfo?: () => WeekInfo; weekInfo?: WeekInfo };
+  return ((locale.getWeekInfo?.() ?? locale.weekInfo)?.firstDay ?? 1) % 7;
+}
+
 /** combineLocale returns a locale with the words of `language` and the conventions of `browser`. */
 export function combineLocale(language: string, browser: string): string {
   const own = new Intl.Locale(browser);

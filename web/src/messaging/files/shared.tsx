@@ -12,7 +12,7 @@ import { SidePanel } from '../../ui/side-panel.tsx';
 import { toChat } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
-import { formatShortTime, language, t } from '../../i18n/index.ts';
+import { formatShortTime, locale, t } from '../../i18n/index.ts';
 import { AudioFile, isAudioFile } from './audio.tsx';
 import { refOf } from '../../store/message-content.ts';
 import { Document } from './document.tsx';
@@ -80,7 +80,7 @@ function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Kind }) {
   );
   const shown =
     items.value?.filter((m) => (kind === 'links' ? linksOf(m.body.content).length : kindOf(m) === kind)) ?? [];
-  const month = new Intl.DateTimeFormat(language.value, { month: 'long', year: 'numeric' });
+  const month = new Intl.DateTimeFormat(locale(), { month: 'long', year: 'numeric' });
   return (
     <>
       {[...Map.groupBy(shown, (m) => month.format(m.at))].map(([name, messages]) => (

@@ -6,6 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { fromPage, messagesOf } from '@kith/sdk/log';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { cachedFormatter, locale, sameDay, t } from '../../i18n/index.ts';
+import { firstDayOfWeek } from '../../i18n/locale.ts';
 import { lastError } from '../../store/outbox.ts';
 import { serverNow } from '../../store/time.ts';
 import { Icon } from '../../ui/icons.tsx';
@@ -58,12 +59,6 @@ function Calendar({ conversation, at }: { conversation: number; at: number }) {
       )}
     </Sheet>
   );
-}
-
-/** firstDayOfWeek returns 0 for Sunday. It returns Monday in browsers without Intl.Locale.getWeekInfo. */
-function firstDayOfWeek(): number {
-  const region = new Intl.Locale(locale()) as { getWeekInfo?: () => { firstDay: number } };
-  return (region.getWeekInfo?.().firstDay ?? 1) % 7;
 }
 
 /** jumpToDay shows the first message of a day. If there is none, it shows the next message, or else the last one. */
