@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { lastError } from '../../store/outbox.ts';
+import { beforeErase } from '../../store/persist.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { pauseOthers, useObjectUrl } from './common.tsx';
 import { maxDuration, Recording } from './recording.ts';
@@ -20,7 +21,12 @@ const bars = { live: 120, preview: 32, sent: 100 };
 const minDuration = 400;
 
 export function startRecording(conversation: number) {
-  recordingIn(conversation).value ??= new Recording();
+  try {
+    recordingIn(conversation).value ??= new Recording();
+  } catch {
+    lastError.value = strings.noRecorder; // Some WebKit builds have a MediaRecorder without codecs.
+    return;
+  }
   resume(conversation);
 }
 
@@ -40,6 +46,10 @@ function finish(conversation: number) {
   recordingIn(conversation).value = undefined;
   return recording?.finish();
 }
+
+beforeErase.add(async () => {
+  for (const [conversation] of recordingIn.all()) void finish(conversation);
+});
 
 async function send(conversation: number, { duration, levels }: Recording) {
   const sound = await finish(conversation);
@@ -68,7 +78,7 @@ export function Recorder({ conversation, recording }: { conversation: number; re
       role="group"
       aria-label={strings.recording}
       onKeyDown={(e) => {
-        if (e.key !== 'Escape') return;
+        if (e.key !== 'Escape' || paused) return; // During a pause, Escape leaves the chat and keeps the recording.
         e.preventDefault();
         void finish(conversation);
       }}

@@ -202,9 +202,19 @@ function FoundTile({ gif, conversation }: { gif: FoundGif; conversation: number 
     return () => stop.abort();
   }, [near]);
   const load = async () => asFile(await downloadGif(gif.id));
-  return <Tile box={box} title={gif.title} url={useObjectUrl(preview.value)} load={load} conversation={conversation} />;
+  return (
+    <Tile
+      box={box}
+      title={gif.title}
+      url={useObjectUrl(preview.value)}
+      load={load}
+      canSave
+      conversation={conversation}
+    />
+  );
 }
 
+/** RecentTile has no save button, because the GIF may be from an encrypted chat, and the server can read Saved Messages. */
 function RecentTile({ gif, conversation }: { gif: RecentGif; conversation: number }) {
   const file = useMemo(() => asFile(gif.bytes), [gif.hash]);
   return <Tile url={useObjectUrl(file)} load={async () => file} conversation={conversation} />;
@@ -239,11 +249,12 @@ interface TileProps {
   title?: string;
   url?: string;
   isVideo?: boolean;
+  canSave?: boolean;
   /** Set for a saved GIF. */
   remove?: () => void;
 }
 
-function Tile({ conversation, load, box, title, url, isVideo, remove }: TileProps) {
+function Tile({ conversation, load, box, title, url, isVideo, canSave, remove }: TileProps) {
   const busy = useSignal(false);
   const saved = useSignal(false);
   const run = async (act: (file: File) => Promise<void>) => {
@@ -281,16 +292,18 @@ function Tile({ conversation, load, box, title, url, isVideo, remove }: TileProp
       >
         {!url ? title : isVideo ? <video src={url} autoplay loop muted playsInline /> : <img src={url} alt="" />}
       </button>
-      <button
-        type="button"
-        class="icon"
-        aria-label={name}
-        title={name}
-        aria-disabled={saved.value}
-        onClick={remove ?? (() => saved.value || run(save))}
-      >
-        <Icon name={icon} small />
-      </button>
+      {(canSave || remove) && (
+        <button
+          type="button"
+          class="icon"
+          aria-label={name}
+          title={name}
+          aria-disabled={saved.value}
+          onClick={remove ?? (() => saved.value || run(save))}
+        >
+          <Icon name={icon} small />
+        </button>
+      )}
     </li>
   );
 }

@@ -38,6 +38,7 @@ export const en = {
   sendRecording: 'Send recording',
   micRefused: 'Microphone access is blocked. Allow it in your browser settings.',
   noMic: 'Your microphone is unavailable or in use by another app.',
+  noRecorder: 'Your browser can’t record voice messages.',
   play: 'Play',
   pause: 'Pause',
   position: 'Position',

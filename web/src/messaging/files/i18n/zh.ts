@@ -37,6 +37,7 @@ export const zh: Strings = {
   sendRecording: '发送录音',
   micRefused: '请在浏览器设置中允许使用麦克风。',
   noMic: '未找到麦克风，或麦克风正被其他程序使用。',
+  noRecorder: '你的浏览器无法录制语音消息。',
   play: '播放',
   pause: '暂停',
   position: '播放位置',
