@@ -45,7 +45,7 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
     is_flexible: true,
   });
   await ann.row('Shirt Shop').getByText('Kith T-shirt').waitFor();
-  await click(ann.log, 'Pay $20.00');
+  await click(ann.log, 'Pay US$20.00');
 
   await sheet.getByLabel('Full name').fill('4242 4242 4242 4242');
   await sheet.getByLabel('Street address').fill('Lindenweg 5');
@@ -69,9 +69,9 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await answerShipping({ ok: true, shipping_options: [option('Standard', 400), option('Express', 950)] });
   await focusIsOn('Express');
   await sheet.getByRole('radio', { name: 'Express' }).check();
-  await sees(sheet, 'Pay $29.50', 'total');
+  await sees(sheet, 'Pay US$29.50', 'total');
 
-  const [page] = await Promise.all([ann.context.waitForEvent('page'), click(sheet, 'Pay $29.50')]);
+  const [page] = await Promise.all([ann.context.waitForEvent('page'), click(sheet, 'Pay US$29.50')]);
   await page.getByText('29.50 USD').waitFor();
   await fixture.screenshot({ page }, 'payments-page');
   await sees(sheet, 'Waiting for your payment', 'waiting');
