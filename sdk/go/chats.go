@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/transport"
 )
 
 const (
@@ -90,8 +91,9 @@ func (c *Client) chatChanged(id uint64) {
 		v.changed.notify()
 		c.needReactions.fire()
 	}
-	if ch := c.chats[id]; ch != nil {
-		ch.trim(limit)
+	c.logOf(id).trim(limit)
+	if c.threads[id] != nil {
+		return
 	}
 	c.chatsChanged.notify()
 	c.markUnsaved(chatKey(id))
@@ -102,6 +104,7 @@ func (c *Client) dropChat(id uint64) {
 	delete(c.chats, id)
 	delete(c.announced, id)
 	delete(c.acknowledged, id)
+	c.invalidateThreads(id)
 	if v := c.views[id]; v != nil {
 		clear(v.ids)
 	}
@@ -116,6 +119,14 @@ func (c *Client) dropCache() {
 	for id := range c.views {
 		c.dropChat(id)
 	}
+	for id := range c.threads {
+		c.restartThread(id, transport.Position{})
+	}
+	for _, list := range c.threadLists {
+		list.items = nil
+		list.changed.notify()
+	}
+	c.invalidateThreads(0)
 	clear(c.lastSent)
 	c.cursor = syncCursor{}
 	c.markUnsaved(cursorKey)

@@ -94,7 +94,7 @@ type Client struct {
 
 	needSync, needSend, needSave, needHistory, needSubscribe, needProbe trigger
 	needConnect, needPause, needReport, needReactions, needDelivery     trigger
-	needCatchUp                                                         trigger
+	needCatchUp, needThreads                                            trigger
 
 	mu         sync.Mutex // guards the fields below, and everything that they point to
 	status     Status
@@ -116,6 +116,9 @@ type Client struct {
 	duringSync []Event // live events, which may be newer than the running sync's responses
 	unsaved    changes
 	lifecycle
+
+	threads     map[uint64]*thread     // by the thread's ID
+	threadLists map[uint64]*threadList // by the chat's ID
 
 	acknowledged map[uint64][]*queued // by chat, the sent messages that the log does not have yet
 	unencrypted  map[uint64]bool      // the chats that this connection has checked while isBehind
@@ -204,6 +207,7 @@ func newClient(opts Options) *Client {
 		chats:     map[uint64]*chat{}, views: map[uint64]*view{}, announced: map[uint64][]uint64{},
 		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
 		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(), needCatchUp: newTrigger(),
+		threads: map[uint64]*thread{}, threadLists: map[uint64]*threadList{}, needThreads: newTrigger(),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.transfers, c.cancelTransfers = context.WithCancel(c.ctx)

@@ -105,6 +105,7 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 		c.connErr = nil
 		c.disconnect = cancel
 		clear(c.unencrypted)
+		c.invalidateThreads(0) // Signals are not recovered.
 		c.setStatus(Syncing)
 	} else {
 		cancel()
@@ -123,6 +124,7 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 	workers.Go(func() { c.work(ctx, c.needReport, 0, c.reportVisibility) })
 	workers.Go(func() { c.work(ctx, c.needReactions, reactionsPause, c.skipUnavailable(s.refreshReactions)) })
 	workers.Go(func() { c.work(ctx, c.needDelivery, deliveryPause, c.skipUnavailable(c.reportDeliveries)) })
+	workers.Go(func() { c.work(ctx, c.needThreads, threadsPause, c.refreshThreads) })
 	workers.Go(func() { s.sendProbes(ctx) })
 	workers.Go(func() { s.detectStall(ctx) })
 	workers.Go(func() { c.sendOutbox(ctx) })
@@ -168,7 +170,7 @@ func (c *Client) dial(ctx context.Context, token string, known map[string]transp
 		Publication:  func(channel string, _ uint64, data []byte) { c.receive(channel, data) },
 		Signal:       func(data []byte) { c.receive("", data) },
 		Subscribed:   c.onSubscribed,
-		Unsubscribed: func(string, string) { c.needSync.fire() },
+		Unsubscribed: func(channel, _ string) { c.onUnsubscribed(channel) },
 	})
 }
 
@@ -180,9 +182,27 @@ func (c *Client) onSubscribed(channel string, s transport.Subscription) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if ch := c.chats[chatOfChannel(channel)]; ch == nil || ch.dialog.GetInfo().GetLarge() {
+	switch id := chatOfChannel(channel); {
+	case c.threads[id] != nil:
+		if !s.Recovered {
+			c.restartThread(id, s.Position)
+		}
+	case c.chats[id] == nil || c.chats[id].dialog.GetInfo().GetLarge():
 		c.needSync.fire()
 	}
+}
+
+// onUnsubscribed runs when the server has ended a subscription. The sync then subscribes again, if possible.
+func (c *Client) onUnsubscribed(channel string) {
+	c.dropThread(channel)
+	c.needSync.fire()
+}
+
+// dropThread removes a thread's messages once no subscription keeps them current. It ignores other channels.
+func (c *Client) dropThread(channel string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.restartThread(chatOfChannel(channel), transport.Position{})
 }
 
 // refreshTokens replaces the connection's token before it expires. If that fails, the server closes the connection
@@ -197,7 +217,7 @@ func (s *session) refreshTokens(ctx context.Context, token string) {
 	}
 }
 
-// updateSubscriptions subscribes to the watched users and the open large chats, and unsubscribes from the rest.
+// updateSubscriptions subscribes to the watched users, and to the open threads and large chats, and unsubscribes from the rest.
 func (s *session) updateSubscriptions(ctx context.Context) (unreachable error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -211,18 +231,22 @@ func (s *session) updateSubscriptions(ctx context.Context) (unreachable error) {
 			return err
 		}
 		delete(s.explicit, channel)
+		s.dropThread(channel)
 	}
 	for channel := range wanted {
 		if _, ok := active[channel]; ok {
 			continue
 		}
-		err := s.conn.Subscribe(ctx, channel, transport.Position{})
+		err := s.conn.Subscribe(ctx, channel, s.threadPosition(channel))
 		if isUnreachable(err) {
 			unreachable = err
 			continue
 		}
 		if isRetryable(err) {
 			return err
+		}
+		if err != nil && !hasCode(err, CodeConflict) {
+			s.dropThread(channel)
 		}
 		if !s.explicit[channel] && !hasCode(err, CodeConflict) { // A conflict means "already subscribed".
 			s.report(err)
@@ -241,6 +265,11 @@ func (s *session) wantedChannels() map[string]bool {
 			wanted[userChannel+id] = true
 		} else {
 			delete(s.watched, id)
+		}
+	}
+	for id := range s.views {
+		if s.threads[id] != nil {
+			wanted[chatChannel+strconv.FormatUint(id, 10)] = true
 		}
 	}
 	for id, ch := range s.chats {

@@ -48,6 +48,9 @@ func mayHavePlaintext(method api.MethodInfo, req proto.Message) bool {
 func (c *Client) isEncrypted(chatID uint64) (encrypted, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.threads[chatID] != nil { // Encrypted groups have no threads on the server.
+		return false, true
+	}
 	ch := c.chats[chatID]
 	if ch == nil || ch.dialog.Info == nil {
 		return false, c.isBehind() && c.unencrypted[chatID]

@@ -104,11 +104,18 @@ func (c *Client) receive(channel string, data []byte) {
 	}
 	chatID := chatOfChannel(cmp.Or(channel, raw.Channel))
 	e := decodeEvent(chatID, raw)
+	switch e.Body.(type) {
+	case *api.ThreadChanged, *api.ActivityChanged, *api.MessageRevoked, *api.MessagesExpired, *api.MessagesHidden:
+		c.invalidateThreads(chatID)
+	}
 	switch {
 	case channel == "":
 		c.applySignal(e)
 	case chatID == 0:
 		c.needSync.fire()
+	case c.threads[chatID] != nil: // The server sends a thread's events complete and without gaps.
+		c.threads[chatID].apply(e)
+		c.chatChanged(chatID)
 	default:
 		c.applyLive(e)
 	}

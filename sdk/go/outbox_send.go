@@ -175,6 +175,11 @@ func (c *Client) finish(id string, seq uint64, err error) {
 		c.setItem(id, nil)
 		return
 	}
+	if q.Method.Name == api.ThreadsMarkRead.Name { // A rejected marker is obsolete.
+		c.setItem(id, nil)
+		c.invalidateThreads(chatOf(q.request))
+		return
+	}
 	if err != nil {
 		q.Error = toError(err)
 		c.setItem(id, q)

@@ -24,9 +24,13 @@ const (
 	ReceiptRead      Receipt = "read"
 )
 
-// receiptOf returns the receipt of a sent message.
+// receiptOf returns the receipt of a sent message. ch is nil in a thread.
 func (ch *chat) receiptOf(m *Message, me string) Receipt {
-	switch state := ch.dialog.GetState(); {
+	var state *api.DialogState
+	if ch != nil {
+		state = ch.dialog.GetState()
+	}
+	switch {
 	case m.Sender != me:
 		return ""
 	case m.Seq <= state.GetPeerRead():

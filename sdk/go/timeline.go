@@ -18,7 +18,7 @@ const (
 	maxHistoryAttempts = 5
 )
 
-// A Timeline is an open chat. It has the latest messages without gaps, up to 20,000.
+// A Timeline is an open chat or thread. It has the latest messages without gaps, up to 20,000.
 type Timeline struct {
 	client *Client
 	chatID uint64
@@ -36,7 +36,8 @@ type view struct {
 	changed, typingChanged notifier
 }
 
-// Timeline opens a chat. It has the cached messages at once, and loads the latest in the background.
+// Timeline opens a chat, or a thread from [Client.OpenThread].
+// It has the cached messages at once, and loads the latest in the background.
 // Call [Timeline.Close] when the chat is no longer shown.
 func (c *Client) Timeline(chatID uint64) *Timeline {
 	c.mu.Lock()
@@ -60,10 +61,7 @@ func (t *Timeline) Messages() Observable[[]Message] {
 
 // HasOlder returns whether [Timeline.LoadOlder] may find more messages.
 func (t *Timeline) HasOlder() Observable[bool] {
-	return Observable[bool]{t.client, t.ctx, &t.view.changed, func() bool {
-		ch := t.client.chats[t.chatID]
-		return ch != nil && ch.floor > 0
-	}}
+	return Observable[bool]{t.client, t.ctx, &t.view.changed, func() bool { return t.client.logOf(t.chatID).floor > 0 }}
 }
 
 // Typing returns the sorted IDs of the other users who are typing.
@@ -77,6 +75,9 @@ func (t *Timeline) LoadOlder(ctx context.Context) error { return t.client.loadOl
 // MarkRead marks the chat as read. While offline, the marker is stored and sent later.
 func (t *Timeline) MarkRead() {
 	c := t.client
+	if c.markThreadRead(t.chatID) {
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ch := c.chats[t.chatID]
@@ -141,10 +142,13 @@ func (t *Timeline) messages() []Message {
 	return append(list, unsent...)
 }
 
-// logOf returns a chat's log, or an empty one if the chat is unknown. c.mu must be held.
+// logOf returns a chat's or thread's log, or an empty one if the chat is unknown. c.mu must be held.
 func (c *Client) logOf(chatID uint64) *messageLog {
 	if ch := c.chats[chatID]; ch != nil {
 		return &ch.messageLog
+	}
+	if t := c.threads[chatID]; t != nil {
+		return &t.messageLog
 	}
 	return &messageLog{}
 }

@@ -41,6 +41,7 @@ var driverOps = map[string]bool{
 	"close": false, "sign_out": false, "open_direct": false, "retry": false, "discard": false, "flush": false, "watch_user": false,
 	"register_push": false, "create_group": false, "sign_in_methods": false, "storage_full": false,
 	"react": true, "accept": true, "decline": true, "reconnect": false, "set_foreground": false,
+	"open_thread": true, "watch_threads": true, "follow_thread": true,
 }
 
 // actions run once.

@@ -18,7 +18,7 @@ function formatMessage({ id, seq, sender, text, status, error, reactions, receip
   return { id, seq, sender, text, status, reactions, receipt, error: error && formatError(error) };
 }
 
-let kith, disk, isFull, timelines, users, errors, events;
+let kith, disk, isFull, timelines, users, errors, events, threadList;
 
 const keysContaining = async (text) =>
   [...(await disk.read(''))].filter(([, value]) => JSON.stringify(value).includes(text)).map(([key]) => key);
@@ -43,6 +43,7 @@ const commands = {
     stay_connected,
     default_backoff,
   }) {
+    threadList = undefined;
     [isFull, timelines, users, errors, events] = [false, new Map(), new Map(), [], new Set()];
     const { write } = (disk = await fileStorage(dir));
     if (corrupt) await write((await keysContaining(corrupt)).map((key) => [key, '{corrupt']));
@@ -93,6 +94,7 @@ const commands = {
     })),
     outbox: kith.outbox.items.value.map(({ id, error }) => ({ id, status: error ? 'failed' : 'pending', error })),
     online: mapValues(users, (user) => user.online.value),
+    threads: threadList?.threads.value,
     errors,
     events: [...events],
   }),
@@ -107,6 +109,11 @@ const commands = {
     timelines.get(chat).close();
     timelines.delete(chat);
   },
+  open_thread: async ({ chat, seq }) => ({ chat: await kith.openThread(chat, seq) }),
+  watch_threads({ chat }) {
+    threadList = kith.watchThreads(chat);
+  },
+  follow_thread: ({ chat, seq, following }) => kith.setThreadFollowing(chat, seq, following),
   load_older: ({ chat }) => timelines.get(chat).loadOlder(),
   mark_read: ({ chat }) => timelines.get(chat).markRead(),
   send: async ({ chat, text }) => ({ id: await kith.send(chat, text) }),

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,7 +24,7 @@ import (
 type object = map[string]any
 
 type command struct {
-	Op, URL, Dir, Token, Corrupt, User, Text, Path, Name, ID string
+	Op, URL, Dir, Token, Corrupt, User, Text, Path, Name, ID, Following string
 
 	Chat, Seq        uint64
 	Tail             int
@@ -43,6 +44,7 @@ type driver struct {
 	storage   faultyStorage
 	timelines map[uint64]watchedTimeline
 	users     map[string]kith.Observable[*api.PersonItem]
+	threads   *kith.Observable[[]*api.ThreadItem]
 
 	mu     sync.Mutex // guards errors and events
 	errors []object
@@ -104,6 +106,9 @@ func (d *driver) run(ctx context.Context, cmd command) (object, error) {
 	case "open_direct":
 		chat, err := c.OpenDirect(ctx, cmd.User)
 		return object{"chat": chat}, err
+	case "open_thread":
+		thread, err := c.OpenThread(ctx, cmd.Chat, cmd.Seq)
+		return object{"chat": thread}, err
 	case "send":
 		id, err := c.Send(cmd.Chat, cmd.Text)
 		return object{"id": id}, err
@@ -169,6 +174,10 @@ func (d *driver) perform(ctx context.Context, cmd command) error {
 		return c.SendTyping(ctx, cmd.Chat)
 	case "watch_user":
 		d.users[cmd.User] = c.WatchUser(ctx, cmd.User)
+	case "watch_threads":
+		d.threads = new(c.WatchThreads(ctx, cmd.Chat))
+	case "follow_thread":
+		return c.SetThreadFollowing(ctx, cmd.Chat, cmd.Seq, kith.Following(slices.Index(followingNames, cmd.Following)))
 	case "register_push":
 		return c.RegisterPush(ctx, &api.PushAddress{Provider: api.PushAddress_FCM, Token: cmd.Token})
 	case "storage_full":

@@ -42,8 +42,21 @@ func (d *driver) state() object {
 	return object{
 		"user_id": c.UserID(), "status": status, "unread_count": c.UnreadCount().Get(), "chats": chats, "timelines": timelines,
 		"requests": requests, "outbox": outbox, "online": online, "errors": d.errors, "events": slices.Sorted(maps.Keys(d.events)),
-		"has_unavailable_chats": c.HasUnavailableChats().Get(),
+		"has_unavailable_chats": c.HasUnavailableChats().Get(), "threads": d.threadsJSON(),
 	}
+}
+
+// followingNames has the driver protocol's name for each value of kith.Following.
+var followingNames = []string{"none", "followed", "muted"}
+
+func (d *driver) threadsJSON() (list []object) {
+	if d.threads == nil {
+		return nil
+	}
+	for _, t := range d.threads.Get() {
+		list = append(list, object{"replies": t.Replies, "unread": t.Unread, "following": followingNames[t.Following]})
+	}
+	return list
 }
 
 type message struct {

@@ -12,6 +12,7 @@ import kith.api.v1.Api
 import kith.api.v1.ChangeGroupRequest
 import kith.api.v1.CreateGroupRequest
 import kith.api.v1.SignInMethodsRequest
+import kith.api.v1.ThreadItem
 import kith.sdk.KithAuth
 import kith.sdk.KithClient
 import kith.sdk.KithError
@@ -31,6 +32,9 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 
 private val gson = Gson()
+
+/** The driver protocol's name for each value of [ThreadItem.Following]. */
+private val followingNames = listOf("none", "followed", "muted")
 
 /** Implements the driver protocol of sdk/conformance/README.md. */
 fun main() {
@@ -72,6 +76,9 @@ private class Session {
     private val errors = CopyOnWriteArrayList<KithError>()
     private val events = ConcurrentHashMap.newKeySet<String>()
 
+    @Volatile
+    private var threads = emptyList<ThreadItem>()
+
     suspend fun run(command: JsonObject): Any? = with(command) {
         val chat = number("chat")
         when (text("op")) {
@@ -84,6 +91,9 @@ private class Session {
             "open_direct" -> mapOf("chat" to client.openDirect(text("user")))
             "watch" -> watch(chat, number("tail").toInt())
             "unwatch" -> unwatch(chat)
+            "open_thread" -> mapOf("chat" to client.openThread(chat, number("seq")))
+            "watch_threads" -> scope.launch { client.watchThreads(chat).collect { threads = it } }
+            "follow_thread" -> client.setThreadFollowing(chat, number("seq"), ThreadItem.Following.forNumber(followingNames.indexOf(text("following"))))
             "load_older" -> timeline(chat).loadOlder()
             "mark_read" -> timeline(chat).markRead()
             "send" -> mapOf("id" to client.send(chat, text("text")))
@@ -170,6 +180,7 @@ private class Session {
         "timelines" to timelines.keys.associateWith {
             timeline(it).run { mapOf("has_older" to hasOlder.value, "typing" to typing.value.toList(), "messages" to messages.value.map(::describe)) }
         },
+        "threads" to threads.map { mapOf("replies" to it.replies, "unread" to it.unread, "following" to followingNames[it.followingValue]) },
         "online" to online,
         "errors" to errors.map(::describe),
         "events" to events.toList(),

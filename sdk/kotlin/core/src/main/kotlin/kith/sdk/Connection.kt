@@ -9,6 +9,7 @@ import io.github.centrifugal.centrifuge.internal.protocol.Protocol.RPCRequest
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.RefreshRequest
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.Reply
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.SubscribeRequest
+import io.github.centrifugal.centrifuge.internal.protocol.Protocol.SubscribeResult
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.UnsubscribeRequest
 import java.io.IOException
 import kith.api.v1.Event
@@ -44,8 +45,17 @@ internal class Connection(
     /** Why the client must stop. See "Signing out" in docs/sdks.md. */
     enum class Ending { REPLACED, TOKEN_REJECTED, SESSION_UNKNOWN, REVOKED }
 
+    /** Continues a subscription from the last event that its owner has applied. */
+    interface Recovery {
+        fun prepare(request: SubscribeRequest.Builder)
+        fun onSubscribed(result: SubscribeResult)
+
+        /** Called when the server refuses the subscription. */
+        fun reset()
+    }
+
     /** An explicit subscription. [onData] receives the subscribe reply's data, which can be empty, and each publication. */
-    private class Watch(val data: ByteArray?, val onData: (ByteArray) -> Unit) {
+    private class Watch(val data: ByteArray?, val recovery: Recovery?, val onData: (ByteArray) -> Unit) {
         var job: Job? = null
         var unsubscribed = Job()
     }
@@ -100,9 +110,9 @@ internal class Connection(
         method.decode(rpc(method.name, request.toByteArray()))
 
     /** Subscribes to a channel on this and later connections, unless it is already watched. */
-    fun watch(channel: String, data: ByteArray? = null, onData: (ByteArray) -> Unit) {
+    fun watch(channel: String, data: ByteArray? = null, recovery: Recovery? = null, onData: (ByteArray) -> Unit) {
         if (channel in watches) return
-        val watch = Watch(data, onData)
+        val watch = Watch(data, recovery, onData)
         watches[channel] = watch
         connected.value?.let { subscribe(it, channel, watch) }
     }
@@ -163,10 +173,15 @@ internal class Connection(
         val backoff = Backoff(options)
         watch.job = socket.launch {
             while (true) {
+                watch.recovery?.prepare(request)
                 val reply = socket.request(Command.newBuilder().setSubscribe(request))
-                if (reply.error.code in FINAL_SUBSCRIBE_ERRORS) break
+                if (reply.error.code in FINAL_SUBSCRIBE_ERRORS) {
+                    watch.recovery?.reset()
+                    break
+                }
                 if (!reply.hasError()) {
                     watch.unsubscribed = Job()
+                    watch.recovery?.onSubscribed(reply.subscribe)
                     watch.onData(reply.subscribe.data.toByteArray())
                     watch.unsubscribed.join()
                 }

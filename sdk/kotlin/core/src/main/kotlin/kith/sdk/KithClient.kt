@@ -10,6 +10,7 @@ import kith.api.v1.Conversation
 import kith.api.v1.DeclineDirectRequest
 import kith.api.v1.DeleteRequest
 import kith.api.v1.EditRequest
+import kith.api.v1.FollowThreadRequest
 import kith.api.v1.HistoryRequest
 import kith.api.v1.Image
 import kith.api.v1.Method
@@ -22,6 +23,7 @@ import kith.api.v1.Reply
 import kith.api.v1.RevokeRequest
 import kith.api.v1.SendRequest
 import kith.api.v1.SignOutDeviceRequest
+import kith.api.v1.ThreadItem
 import kith.api.v1.TypeRequest
 import kith.sdk.Connection.Ending
 import kith.sdk.stored.StoredUpload
@@ -81,6 +83,7 @@ class KithClient private constructor(
     internal val store = Store(storage, scope, options)
     internal val tokens: TokenSource = TokenSource(getToken, ::checkOwner)
     internal val timelines = Timelines(this)
+    internal val threads = Threads(this)
     internal val cache: Cache = Cache(store, timelines::isOpen, ::changed)
     internal val sync = Sync(this)
     internal val connection = Connection(http, tokens, scope, options, sync)
@@ -130,7 +133,27 @@ class KithClient private constructor(
             ?: call(Api.Directs.open(), OpenDirectRequest.newBuilder().setUserId(userId).build()).conversationId
     }
 
-    /** Opens a chat's timeline. Its stored messages appear a moment later. */
+    /**
+     * Returns the ID of a message's thread, creating the thread if needed. Use it like a chat's ID, with [timeline], [send] and the
+     * other functions for messages. It needs a connection.
+     *
+     * @throws KithError with the reason `thread_not_found` if the message is deleted or hidden, or is not in an unencrypted group or a channel.
+     */
+    suspend fun openThread(chatId: Long, seq: Long): Long = perform { threads.open(chatId, seq) }
+
+    /** Follows, mutes or unfollows the thread of a message. It needs a connection. */
+    suspend fun setThreadFollowing(chatId: Long, seq: Long, following: ThreadItem.Following): Unit = perform {
+        call(Api.Threads.setFollowing(), FollowThreadRequest.newBuilder().setConversationId(chatId).setSeq(seq).setFollowing(following).build())
+        threads.invalidate(chatId)
+    }
+
+    /**
+     * Emits the latest 50 threads of a group or channel, newest root first, with their reply and unread counts. They are not stored
+     * offline. In a large chat, they update only while its timeline is open. For older threads, call `Threads.List`.
+     */
+    fun watchThreads(chatId: Long): Flow<List<ThreadItem>> = threads.watch(chatId).flowOn(dispatcher)
+
+    /** Opens the timeline of a chat, or of a thread from [openThread]. A chat's stored messages appear a moment later. */
     fun timeline(chatId: Long): Timeline = Timeline(this, chatId).also { scope.launch { timelines.add(it) } }
 
     /**
@@ -375,6 +398,11 @@ class KithClient private constructor(
         statusState.value = next
     }
 
+    /** Returns the messages of a chat or a thread. Call [logChanged] after modifying them. */
+    internal fun logOf(id: Long): MessageLog? = cache[id]?.log ?: threads[id]?.log
+
+    internal fun logChanged(id: Long) = cache[id]?.let(cache::changed) ?: changed(id)
+
     internal fun emit(event: KithEvent) {
         eventStream.tryEmit(event)
     }
@@ -495,6 +523,7 @@ class KithClient private constructor(
 
     private fun clearMemory() {
         cache.clear()
+        threads.clear()
         outbox.clear()
         publish()
     }

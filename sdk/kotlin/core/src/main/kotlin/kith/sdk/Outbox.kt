@@ -154,12 +154,12 @@ class Outbox internal constructor(private val client: KithClient) {
     /** Removes acknowledged messages, and passes their IDs to the cached messages. */
     internal fun settle(commands: List<StoredCommand>) {
         for (command in commands) {
-            client.cache[command.chatId]?.log?.messages?.computeIfPresent(command.seq) { _, message -> message.copy(id = command.id) }
+            client.logOf(command.chatId)?.messages?.computeIfPresent(command.seq) { _, message -> message.copy(id = command.id) }
             remove(command)
         }
     }
 
-    internal fun settleCached() = settle(acknowledged().filter { it.seq <= (client.cache[it.chatId]?.log?.through ?: 0) })
+    internal fun settleCached() = settle(acknowledged().filter { it.seq <= (client.logOf(it.chatId)?.through ?: 0) })
 
     internal fun publish() {
         itemsState.value = entries.values.filter { it.command.seq == 0L }.map { it.item }
@@ -204,9 +204,8 @@ class Outbox internal constructor(private val client: KithClient) {
     }.keys
 
     private fun applyReaction(request: ReactRequest) {
-        val chat = client.cache[request.conversationId] ?: return
-        chat.log.reactions.setMine(request.seq, request.emojiList, client.userId)
-        client.cache.changed(chat)
+        client.logOf(request.conversationId)?.reactions?.setMine(request.seq, request.emojiList, client.userId)
+        client.logChanged(request.conversationId)
     }
 
     private fun next(chatId: Long) = entries.values.find { it.command.chatId == chatId && it.isWaiting }?.command
@@ -226,7 +225,7 @@ class Outbox internal constructor(private val client: KithClient) {
                 when {
                     e.code == KithError.OFFLINE && client.status.value !in CONNECTED -> continue // The connection has its own backoff.
                     e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()
-                    command.method == MARK_READ -> remove(command)
+                    command.method == MARK_READ || command.method == MARK_THREAD_READ -> remove(command)
                     command.method == REACT && e.code == "not_found" -> remove(command) // The message was deleted.
                     else -> update(command.id) { error = e.toJson() }
                 }
@@ -260,6 +259,7 @@ class Outbox internal constructor(private val client: KithClient) {
         if (headOf(command.chatId) < command.head) update(command.id) { head = headOf(command.chatId) } // The server was restored.
         val reply = client.transmit(command.method, command.request.toByteArray(), command.httpOnly)
         if (command.method == REACT) applyReaction(ReactRequest.parseFrom(command.request))
+        if (command.method == MARK_THREAD_READ) client.threads.invalidate(command.chatId)
         val sentSeq = if (command.method == SEND) Api.Messages.send().decode(reply).seq else 0
         if (sentSeq == 0L) return remove(command)
         update(command.id) { seq = sentSeq }
@@ -270,7 +270,7 @@ class Outbox internal constructor(private val client: KithClient) {
     }
 
     private fun headOf(chatId: Long): Long {
-        val cached = client.cache[chatId]?.let { maxOf(it.dialog.state.head, it.log.through) } ?: 0
+        val cached = client.cache[chatId]?.let { maxOf(it.dialog.state.head, it.log.through) } ?: client.logOf(chatId)?.through ?: 0
         return maxOf(cached, entries.values.maxOfOrNull { if (it.command.chatId == chatId) it.command.seq else 0 } ?: 0)
     }
 
@@ -326,5 +326,6 @@ class Outbox internal constructor(private val client: KithClient) {
         private const val SEND = "Messages.Send"
         private const val REACT = "Reactions.React"
         private const val MARK_READ = "Receipts.MarkRead"
+        private const val MARK_THREAD_READ = "Threads.MarkRead"
     }
 }

@@ -15,6 +15,7 @@ import kith.api.v1.EventType.EVENT_TYPE_OWN_RIGHTS_CHANGED
 import kith.api.v1.EventType.EVENT_TYPE_REACTED
 import kith.api.v1.EventType.EVENT_TYPE_REACTION_COUNTS_CHANGED
 import kith.api.v1.EventType.EVENT_TYPE_READ_MOVED
+import kith.api.v1.EventType.EVENT_TYPE_THREAD_CHANGED
 import kith.api.v1.EventType.EVENT_TYPE_TYPED
 import kith.api.v1.GetPeopleRequest
 import kith.api.v1.MarkDeliveredRequest
@@ -62,6 +63,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
 
     override fun onConnected() {
         client.guard.onConnected()
+        client.threads.invalidate(null) // Signals are not recovered.
         client.setStatus(Status.SYNCING)
         job = client.scope.launch {
             launch { reportDeliveries() }
@@ -102,7 +104,10 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
                 stalePeers += cache.chats.map { it.dialog.peer }.filter { userId.isEmpty() || it == userId }
                 request()
             }
-            else -> request() // Any other event may affect the chat list, including one of an unknown type.
+            else -> { // Any other event may affect the chat list or a thread list, including one of an unknown type.
+                request()
+                client.threads.invalidate(chatId)
+            }
         }
         client.emit(KithEvent(chatId, event))
     }
@@ -113,6 +118,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         when (event.eventType) {
             EVENT_TYPE_TYPED -> client.timelines.setTyping(chatId, event.by, Typed.parseFrom(event.body).activity != Activity.IDLE)
             EVENT_TYPE_OWN_RIGHTS_CHANGED -> request()
+            EVENT_TYPE_THREAD_CHANGED -> client.threads.invalidate(chatId)
             EVENT_TYPE_READ_MOVED -> ReadMoved.parseFrom(event.body).let {
                 if (it.userId == client.userId) request() else update(chat) { peerRead = maxOf(peerRead, it.seq) }
             }
@@ -164,7 +170,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         received = null
         if (!complete) request()
         // An unavailable chat's cache may still lack its acknowledged messages.
-        client.outbox.settle(acknowledged.filter { !skippedChats || cache[it.chatId] == null })
+        client.outbox.settle(acknowledged.filter { (!skippedChats || cache[it.chatId] == null) && !isOpenThread(it.chatId) })
         client.store.flush()
         if (!skippedChats) client.guard.onSynced()
         hasUnavailableChats.value = skippedChats
@@ -250,6 +256,8 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         cache.changed(chat)
         if (received != null) request() // The running sync may overwrite the change.
     }
+
+    private fun isOpenThread(id: Long) = client.threads[id] != null && client.timelines.isOpen(id)
 
     private fun chatIdOf(channel: String) = channel.removePrefix("c:").toLongOrNull()
 

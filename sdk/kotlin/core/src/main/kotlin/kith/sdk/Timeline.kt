@@ -16,7 +16,7 @@ import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.asStateFlow
 import kotlinx.coroutines.launch
 
-/** The messages of a chat in [KithClient.chats]. It loads the latest page by itself. Close it when the chat leaves the screen. */
+/** The messages of a chat in [KithClient.chats], or of a thread. It loads the latest page by itself. Close it when the chat leaves the screen. */
 class Timeline internal constructor(private val client: KithClient, val chatId: Long) : Closeable {
     private val messagesState = MutableStateFlow(emptyList<Message>())
     private val hasOlderState = MutableStateFlow(true)
@@ -25,7 +25,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     private var filling: Job? = null
     private var refreshing: Job? = null
     private var reactionsPerRequest = PAGE_SIZE
-    private val log get() = client.cache[chatId]?.log
+    private val log get() = client.logOf(chatId)
 
     /** The sent messages, oldest first and without gaps, followed by the pending and failed ones. */
     val messages: StateFlow<List<Message>> = messagesState.asStateFlow()
@@ -46,6 +46,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
 
     /** Marks the timeline's messages as read. The unread count changes at once, and the outbox tells the server. */
     suspend fun markRead(): Unit = client.perform {
+        client.threads[chatId]?.markRead()
         val chat = client.cache[chatId] ?: return@perform
         val state = chat.dialog.state
         val seq = chat.log.through
@@ -106,24 +107,24 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     }
 
     private suspend fun loadPage(): Int {
-        val chat = client.cache[chatId] ?: return 0
+        val log = log ?: return 0
         val request = HistoryRequest.newBuilder().setConversationId(chatId).setLimit(PAGE_SIZE)
-        val added = chat.log.loadOlder { client.callWithRetries(Api.Messages.history(), request.setBefore(it).build()) }
-        client.cache.changed(chat)
+        val added = log.loadOlder { client.callWithRetries(Api.Messages.history(), request.setBefore(it).build()) }
+        client.logChanged(chatId)
         return added
     }
 
-    private fun staleReactions() = client.cache[chatId]?.takeUnless { it.dialog.info.encrypted }?.log?.reactions?.staleSeqs().orEmpty()
+    private fun staleReactions() = log.takeUnless { client.cache[chatId]?.dialog?.info?.encrypted == true }?.reactions?.staleSeqs().orEmpty()
 
     private suspend fun refreshReactions() {
         val backoff = Backoff(client.options)
         while (true) {
             client.awaitOnline()
-            val chat = client.cache[chatId] ?: return
+            val log = log ?: return
             val seqs = staleReactions().take(reactionsPerRequest).ifEmpty { return }
             try {
-                chat.log.reactions.load(seqs) { fetchReactions(seqs) }
-                client.cache.changed(chat)
+                log.reactions.load(seqs) { fetchReactions(seqs) }
+                client.logChanged(chatId)
                 backoff.reset()
                 delay(REACTIONS_INTERVAL)
             } catch (e: KithError) {
@@ -150,7 +151,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     }
 }
 
-/** The open timelines. It subscribes to their chats while they are large. */
+/** The open timelines. It subscribes to threads, and to chats while they are large. */
 internal class Timelines(private val client: KithClient) {
     private val open = LinkedHashSet<Timeline>()
 
@@ -165,6 +166,7 @@ internal class Timelines(private val client: KithClient) {
         if (!open.remove(timeline) || isOpen(timeline.chatId)) return
         client.connection.unwatch("c:${timeline.chatId}")
         client.cache[timeline.chatId]?.let(client.cache::changed)
+        client.threads[timeline.chatId]?.reset()
     }
 
     fun publish(chatIds: Set<Long>) {
@@ -172,7 +174,10 @@ internal class Timelines(private val client: KithClient) {
             timeline.publish()
             val channel = "c:${timeline.chatId}"
             val chat = client.cache[timeline.chatId]
-            if (chat == null) {
+            val thread = client.threads[timeline.chatId]
+            if (thread != null) {
+                client.connection.watch(channel, recovery = thread) { if (it.isNotEmpty()) thread.onEvent(Event.parseFrom(it)) }
+            } else if (chat == null) {
                 client.connection.unwatch(channel)
             } else if (chat.dialog.info.large) {
                 client.connection.watch(channel) {
