@@ -19,7 +19,12 @@ func NotifyBot(tx *entity.Tx, bot uint64, updates ...*pb.BotUpdate) {
 // NotifyBotsOfMessages queues the caller's new or edited messages for each bot that can see them. Messages
 // from bots cause no updates, so that two bots cannot answer each other forever.
 func NotifyBotsOfMessages(tx *entity.Tx, seqs ...uint64) {
-	if len(Of(tx).GetBots()) == 0 || entity.IsBot(tx.Caller().User) {
+	info := Of(tx)
+	if len(info.GetBots()) == 0 && info.GetParentType() == 0 || entity.IsBot(tx.Caller().User) {
+		return
+	}
+	if IsChatThread(tx) {
+		notifyBotsOfReplies(tx, seqs)
 		return
 	}
 	messages := make([]*entity.Event, len(seqs))

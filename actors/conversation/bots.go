@@ -24,17 +24,26 @@ func BotReadsMessages(v entity.Viewer, m *pb.Member) bool {
 // botSees implements privacy mode. It reports whether a bot may see a message from its time as a member.
 // See https://core.telegram.org/bots/features#privacy-mode.
 func botSees(v entity.Viewer, bot *pb.Member, seq uint64, author string, sent *pb.MessageSent) bool {
+	return botSeesMessage(v, bot.UserId, botReadsAll(v, bot, seq), author, sent)
+}
+
+// botReadsAll reports whether privacy mode was off for a bot at seq, and still is.
+func botReadsAll(v entity.Viewer, bot *pb.Member, seq uint64) bool {
+	return seq > max(bot.Since, bot.ReadsAfter) && BotReadsMessages(v, bot)
+}
+
+func botSeesMessage(v entity.Viewer, botID string, readsAll bool, author string, sent *pb.MessageSent) bool {
 	switch {
-	case author == bot.UserId:
+	case author == botID:
 		return true
 	case entity.IsAutomated(author), sent.Content.GetImage().GetOnce(), sent.Content.GetCall() != nil:
 		return false
-	case seq > max(bot.Since, bot.ReadsAfter) && BotReadsMessages(v, bot):
+	case readsAll:
 		return true
 	case HidesMembers(v):
 		return false
 	}
-	return sent.ViaBot == bot.UserId || isCommandFor(bot.UserId, PlainText(sent.Content)) || RepliedAuthor(v, sent) == bot.UserId
+	return sent.ViaBot == botID || isCommandFor(botID, PlainText(sent.Content)) || RepliedAuthor(v, sent) == botID
 }
 
 // isCommandFor reports whether the first word of text is a command for all bots, such as "/start", or for

@@ -53,10 +53,14 @@ func ThreadRoot(v *entity.View, m *pb.Member, scope entity.ReadScope, seq uint64
 // ChatThreadAccess returns a user's access to the thread of the message at seq. It runs on the group or channel.
 func ChatThreadAccess(v *entity.View, userID string, seq uint64) *pb.PostAccessResponse {
 	me, _ := Member(v, userID)
+	scope := v.ReadScope(v.Person(userID))
 	if entity.IsAutomated(userID) {
-		return &pb.PostAccessResponse{}
+		if !entity.IsBot(userID) || HidesMembers(v) {
+			return &pb.PostAccessResponse{}
+		}
+		scope.Hidden = nil // Privacy mode may hide the root from a bot, but not the commands in its thread.
 	}
-	root, _, ok := ThreadRoot(v, me, v.ReadScope(v.Person(userID)), seq)
+	root, _, ok := ThreadRoot(v, me, scope, seq)
 	if !ok {
 		return &pb.PostAccessResponse{}
 	}
@@ -65,6 +69,11 @@ func ChatThreadAccess(v *entity.View, userID string, seq uint64) *pb.PostAccessR
 	access := &pb.PostAccessResponse{
 		Reads: true, Member: true, Number: me.Number, Moderates: all.Has(pb.Right_DELETE_MESSAGES), Author: root.By, Members: info.Members,
 		ChatType: info.Type, AutoDeleteSeconds: info.AutoDeleteSeconds, SlowModeSeconds: uint32(SlowModeInterval(v, me) / time.Second),
+	}
+	for _, bot := range CurrentBots(v) {
+		if !HidesMembers(v) && seq >= FirstThreadRoot(v, bot) {
+			access.Bots = append(access.Bots, &pb.PostAccessResponse_Bot{UserId: bot.UserId, ReadsAll: botReadsAll(v, bot, seq)})
+		}
 	}
 	required := pb.Right_SEND
 	if info.Type == pb.Conversation_CHANNEL {
@@ -80,4 +89,35 @@ func ChatThreadAccess(v *entity.View, userID string, seq uint64) *pb.PostAccessR
 	}
 	access.Rights = rights.List()
 	return access
+}
+
+// ThreadBot returns the bot with the given ID if it can read the thread that access describes, or else nil.
+func ThreadBot(access *pb.PostAccessResponse, botID string) *pb.PostAccessResponse_Bot {
+	for _, bot := range access.GetBots() {
+		if bot.UserId == botID {
+			return bot
+		}
+	}
+	return nil
+}
+
+// botSeesReply implements privacy mode in a thread. All replies to a bot's own root count as replies to the bot.
+func botSeesReply(v entity.Viewer, botID string, access *pb.PostAccessResponse, e *entity.Event) bool {
+	bot := ThreadBot(access, botID)
+	return bot != nil && botSeesMessage(v, botID, bot.ReadsAll || access.Author == botID, e.By, e.Body.(*pb.MessageSent))
+}
+
+// notifyBotsOfReplies is NotifyBotsOfMessages for a thread.
+func notifyBotsOfReplies(tx *entity.Tx, seqs []uint64) {
+	access := ParentPostAccess(tx, tx.Caller().User)
+	for _, bot := range access.GetBots() {
+		var updates []*pb.BotUpdate
+		for _, seq := range seqs {
+			if e := tx.Event(seq); botSeesReply(tx, bot.UserId, access, e) {
+				sent := e.Body.(*pb.MessageSent)
+				updates = appendMessageUpdates(updates, messageUpdateKind(tx, sent), seq, sent)
+			}
+		}
+		NotifyBot(tx, tx.Person(bot.UserId).Number, updates...)
+	}
 }

@@ -143,6 +143,8 @@ func (r *Reader) hidesComment(e *entity.Event, above *pb.PostAccessResponse) boo
 		return false
 	case !above.GetReads() || r.who.User != above.Author && forEarlierReaders(r.v, e, above):
 		return true
+	case entity.IsBot(r.who.User):
+		return isMessage(e) && !botSeesReply(r.v, r.who.User, above, e)
 	case above.Moderates || IsGroupThread(r.v):
 		return false
 	case e.By == "":

@@ -239,6 +239,8 @@ type BotChat struct {
 	Peer           uint64                 `protobuf:"varint,5,opt,name=peer,proto3" json:"peer,omitempty"`                   // In a direct conversation, the user's number.
 	Role           Role                   `protobuf:"varint,6,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The bot's role. After it has left, the role is unspecified and there are no messages.
 	Messages       []*BotMessage          `protobuf:"bytes,7,rep,name=messages,proto3" json:"messages,omitempty"`
+	GroupId        uint64                 `protobuf:"varint,8,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"` // For a thread, its group, which also provides the type and the names.
+	Root           uint64                 `protobuf:"varint,9,opt,name=root,proto3" json:"root,omitempty"`                      // For a thread, the seq of its root.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -320,6 +322,20 @@ func (x *BotChat) GetMessages() []*BotMessage {
 		return x.Messages
 	}
 	return nil
+}
+
+func (x *BotChat) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
+func (x *BotChat) GetRoot() uint64 {
+	if x != nil {
+		return x.Root
+	}
+	return 0
 }
 
 // A BotMessage is a message as a bot sees it.
@@ -500,6 +516,276 @@ func (x *BotUser) GetDirectId() uint64 {
 	return 0
 }
 
+type NumberReplyBlockRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The group's ID.
+	Root           uint64                 `protobuf:"varint,2,opt,name=root,proto3" json:"root,omitempty"`
+	Block          uint64                 `protobuf:"varint,3,opt,name=block,proto3" json:"block,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *NumberReplyBlockRequest) Reset() {
+	*x = NumberReplyBlockRequest{}
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NumberReplyBlockRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NumberReplyBlockRequest) ProtoMessage() {}
+
+func (x *NumberReplyBlockRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NumberReplyBlockRequest.ProtoReflect.Descriptor instead.
+func (*NumberReplyBlockRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *NumberReplyBlockRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *NumberReplyBlockRequest) GetRoot() uint64 {
+	if x != nil {
+		return x.Root
+	}
+	return 0
+}
+
+func (x *NumberReplyBlockRequest) GetBlock() uint64 {
+	if x != nil {
+		return x.Block
+	}
+	return 0
+}
+
+type FindReplyBlockRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The group's ID.
+	Number         uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *FindReplyBlockRequest) Reset() {
+	*x = FindReplyBlockRequest{}
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindReplyBlockRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindReplyBlockRequest) ProtoMessage() {}
+
+func (x *FindReplyBlockRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindReplyBlockRequest.ProtoReflect.Descriptor instead.
+func (*FindReplyBlockRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *FindReplyBlockRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *FindReplyBlockRequest) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+type FindReplyBlockResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ThreadId      uint64                 `protobuf:"varint,1,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"`
+	Root          uint64                 `protobuf:"varint,2,opt,name=root,proto3" json:"root,omitempty"`
+	Block         uint64                 `protobuf:"varint,3,opt,name=block,proto3" json:"block,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindReplyBlockResponse) Reset() {
+	*x = FindReplyBlockResponse{}
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindReplyBlockResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindReplyBlockResponse) ProtoMessage() {}
+
+func (x *FindReplyBlockResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindReplyBlockResponse.ProtoReflect.Descriptor instead.
+func (*FindReplyBlockResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *FindReplyBlockResponse) GetThreadId() uint64 {
+	if x != nil {
+		return x.ThreadId
+	}
+	return 0
+}
+
+func (x *FindReplyBlockResponse) GetRoot() uint64 {
+	if x != nil {
+		return x.Root
+	}
+	return 0
+}
+
+func (x *FindReplyBlockResponse) GetBlock() uint64 {
+	if x != nil {
+		return x.Block
+	}
+	return 0
+}
+
+// A ReplyBlock is a range of a thread's seqs, by its number. The Bot API derives the IDs of replies from these numbers.
+type ReplyBlock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Root          uint64                 `protobuf:"varint,1,opt,name=root,proto3" json:"root,omitempty"`
+	Block         uint64                 `protobuf:"varint,2,opt,name=block,proto3" json:"block,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplyBlock) Reset() {
+	*x = ReplyBlock{}
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplyBlock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplyBlock) ProtoMessage() {}
+
+func (x *ReplyBlock) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplyBlock.ProtoReflect.Descriptor instead.
+func (*ReplyBlock) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReplyBlock) GetRoot() uint64 {
+	if x != nil {
+		return x.Root
+	}
+	return 0
+}
+
+func (x *ReplyBlock) GetBlock() uint64 {
+	if x != nil {
+		return x.Block
+	}
+	return 0
+}
+
+// A ReplyBlockNumber is the number of a ReplyBlock.
+type ReplyBlockNumber struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplyBlockNumber) Reset() {
+	*x = ReplyBlockNumber{}
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplyBlockNumber) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplyBlockNumber) ProtoMessage() {}
+
+func (x *ReplyBlockNumber) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplyBlockNumber.ProtoReflect.Descriptor instead.
+func (*ReplyBlockNumber) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ReplyBlockNumber) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
 var File_actors_feature_automation_bots_bot_reads_proto protoreflect.FileDescriptor
 
 const file_actors_feature_automation_bots_bot_reads_proto_rawDesc = "" +
@@ -517,7 +803,7 @@ const file_actors_feature_automation_bots_bot_reads_proto_rawDesc = "" +
 	"\x12BotReadUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x1f\n" +
 	"\vwith_direct\x18\x02 \x01(\bR\n" +
-	"withDirect\"\xfc\x01\n" +
+	"withDirect\"\xab\x02\n" +
 	"\aBotChat\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x14\n" +
@@ -525,7 +811,9 @@ const file_actors_feature_automation_bots_bot_reads_proto_rawDesc = "" +
 	"\busername\x18\x04 \x01(\tR\busername\x12\x12\n" +
 	"\x04peer\x18\x05 \x01(\x04R\x04peer\x12!\n" +
 	"\x04role\x18\x06 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12/\n" +
-	"\bmessages\x18\a \x03(\v2\x13.kith.v1.BotMessageR\bmessages\"\xe7\x01\n" +
+	"\bmessages\x18\a \x03(\v2\x13.kith.v1.BotMessageR\bmessages\x12\x19\n" +
+	"\bgroup_id\x18\b \x01(\x04R\agroupId\x12\x12\n" +
+	"\x04root\x18\t \x01(\x04R\x04root\"\xe7\x01\n" +
 	"\n" +
 	"BotMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -543,11 +831,30 @@ const file_actors_feature_automation_bots_bot_reads_proto_rawDesc = "" +
 	"first_name\x18\x03 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x04 \x01(\tR\blastName\x12\x1a\n" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x1b\n" +
-	"\tdirect_id\x18\x06 \x01(\x04R\bdirectId2\x82\x02\n" +
+	"\tdirect_id\x18\x06 \x01(\x04R\bdirectId\"l\n" +
+	"\x17NumberReplyBlockRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04root\x18\x02 \x01(\x04R\x04root\x12\x14\n" +
+	"\x05block\x18\x03 \x01(\x04R\x05block\"X\n" +
+	"\x15FindReplyBlockRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"_\n" +
+	"\x16FindReplyBlockResponse\x12\x1b\n" +
+	"\tthread_id\x18\x01 \x01(\x04R\bthreadId\x12\x12\n" +
+	"\x04root\x18\x02 \x01(\x04R\x04root\x12\x14\n" +
+	"\x05block\x18\x03 \x01(\x04R\x05block\"m\n" +
+	"\n" +
+	"ReplyBlock\x12\x12\n" +
+	"\x04root\x18\x01 \x01(\x04R\x04root\x12\x14\n" +
+	"\x05block\x18\x02 \x01(\x04R\x05block:5\x9a\xb5\x181\b\x86\b\x1a\x1bto deliver updates to a bot0\x03@\x01J\x01\x06R\x06numberX\x01\"f\n" +
+	"\x10ReplyBlockNumber\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number::\x9a\xb5\x186\b\x87\b\x1a\x1bto deliver updates to a bot0\x03@\x01J\x02\x01\x06R\x03seqR\x05blockX\x012\xe6\x03\n" +
 	"\bBotReads\x12S\n" +
 	"\x05Batch\x12\x1c.kith.v1.BotReadBatchRequest\x1a\x1d.kith.v1.BotReadBatchResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\x04Chat\x12\x1b.kith.v1.BotReadChatRequest\x1a\x10.kith.v1.BotChat\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12J\n" +
-	"\x04User\x12\x1b.kith.v1.BotReadUserRequest\x1a\x10.kith.v1.BotUser\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04User\x12\x1b.kith.v1.BotReadUserRequest\x1a\x10.kith.v1.BotUser\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12o\n" +
+	"\x10NumberReplyBlock\x12 .kith.v1.NumberReplyBlockRequest\x1a\x19.kith.v1.ReplyBlockNumber\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\xd8\x01\x01\x12q\n" +
+	"\x0eFindReplyBlock\x12\x1e.kith.v1.FindReplyBlockRequest\x1a\x1f.kith.v1.FindReplyBlockResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_bots_bot_reads_proto_rawDescOnce sync.Once
@@ -561,38 +868,47 @@ func file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP() []byte {
 	return file_actors_feature_automation_bots_bot_reads_proto_rawDescData
 }
 
-var file_actors_feature_automation_bots_bot_reads_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_actors_feature_automation_bots_bot_reads_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_actors_feature_automation_bots_bot_reads_proto_goTypes = []any{
-	(*BotReadBatchRequest)(nil),  // 0: kith.v1.BotReadBatchRequest
-	(*BotReadBatchResponse)(nil), // 1: kith.v1.BotReadBatchResponse
-	(*BotReadChatRequest)(nil),   // 2: kith.v1.BotReadChatRequest
-	(*BotReadUserRequest)(nil),   // 3: kith.v1.BotReadUserRequest
-	(*BotChat)(nil),              // 4: kith.v1.BotChat
-	(*BotMessage)(nil),           // 5: kith.v1.BotMessage
-	(*BotUser)(nil),              // 6: kith.v1.BotUser
-	(Conversation_Type)(0),       // 7: kith.v1.Conversation.Type
-	(Role)(0),                    // 8: kith.v1.Role
-	(*MessageSent)(nil),          // 9: kith.v1.MessageSent
-	(*PollItem)(nil),             // 10: kith.v1.PollItem
+	(*BotReadBatchRequest)(nil),     // 0: kith.v1.BotReadBatchRequest
+	(*BotReadBatchResponse)(nil),    // 1: kith.v1.BotReadBatchResponse
+	(*BotReadChatRequest)(nil),      // 2: kith.v1.BotReadChatRequest
+	(*BotReadUserRequest)(nil),      // 3: kith.v1.BotReadUserRequest
+	(*BotChat)(nil),                 // 4: kith.v1.BotChat
+	(*BotMessage)(nil),              // 5: kith.v1.BotMessage
+	(*BotUser)(nil),                 // 6: kith.v1.BotUser
+	(*NumberReplyBlockRequest)(nil), // 7: kith.v1.NumberReplyBlockRequest
+	(*FindReplyBlockRequest)(nil),   // 8: kith.v1.FindReplyBlockRequest
+	(*FindReplyBlockResponse)(nil),  // 9: kith.v1.FindReplyBlockResponse
+	(*ReplyBlock)(nil),              // 10: kith.v1.ReplyBlock
+	(*ReplyBlockNumber)(nil),        // 11: kith.v1.ReplyBlockNumber
+	(Conversation_Type)(0),          // 12: kith.v1.Conversation.Type
+	(Role)(0),                       // 13: kith.v1.Role
+	(*MessageSent)(nil),             // 14: kith.v1.MessageSent
+	(*PollItem)(nil),                // 15: kith.v1.PollItem
 }
 var file_actors_feature_automation_bots_bot_reads_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.BotReadBatchRequest.chats:type_name -> kith.v1.BotReadChatRequest
 	4,  // 1: kith.v1.BotReadBatchResponse.chats:type_name -> kith.v1.BotChat
 	6,  // 2: kith.v1.BotReadBatchResponse.users:type_name -> kith.v1.BotUser
-	7,  // 3: kith.v1.BotChat.type:type_name -> kith.v1.Conversation.Type
-	8,  // 4: kith.v1.BotChat.role:type_name -> kith.v1.Role
+	12, // 3: kith.v1.BotChat.type:type_name -> kith.v1.Conversation.Type
+	13, // 4: kith.v1.BotChat.role:type_name -> kith.v1.Role
 	5,  // 5: kith.v1.BotChat.messages:type_name -> kith.v1.BotMessage
-	9,  // 6: kith.v1.BotMessage.sent:type_name -> kith.v1.MessageSent
+	14, // 6: kith.v1.BotMessage.sent:type_name -> kith.v1.MessageSent
 	5,  // 7: kith.v1.BotMessage.replied:type_name -> kith.v1.BotMessage
-	10, // 8: kith.v1.BotMessage.poll:type_name -> kith.v1.PollItem
+	15, // 8: kith.v1.BotMessage.poll:type_name -> kith.v1.PollItem
 	0,  // 9: kith.v1.BotReads.Batch:input_type -> kith.v1.BotReadBatchRequest
 	2,  // 10: kith.v1.BotReads.Chat:input_type -> kith.v1.BotReadChatRequest
 	3,  // 11: kith.v1.BotReads.User:input_type -> kith.v1.BotReadUserRequest
-	1,  // 12: kith.v1.BotReads.Batch:output_type -> kith.v1.BotReadBatchResponse
-	4,  // 13: kith.v1.BotReads.Chat:output_type -> kith.v1.BotChat
-	6,  // 14: kith.v1.BotReads.User:output_type -> kith.v1.BotUser
-	12, // [12:15] is the sub-list for method output_type
-	9,  // [9:12] is the sub-list for method input_type
+	7,  // 12: kith.v1.BotReads.NumberReplyBlock:input_type -> kith.v1.NumberReplyBlockRequest
+	8,  // 13: kith.v1.BotReads.FindReplyBlock:input_type -> kith.v1.FindReplyBlockRequest
+	1,  // 14: kith.v1.BotReads.Batch:output_type -> kith.v1.BotReadBatchResponse
+	4,  // 15: kith.v1.BotReads.Chat:output_type -> kith.v1.BotChat
+	6,  // 16: kith.v1.BotReads.User:output_type -> kith.v1.BotUser
+	11, // 17: kith.v1.BotReads.NumberReplyBlock:output_type -> kith.v1.ReplyBlockNumber
+	9,  // 18: kith.v1.BotReads.FindReplyBlock:output_type -> kith.v1.FindReplyBlockResponse
+	14, // [14:19] is the sub-list for method output_type
+	9,  // [9:14] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
 	9,  // [9:9] is the sub-list for extension extendee
 	0,  // [0:9] is the sub-list for field type_name
@@ -613,7 +929,7 @@ func file_actors_feature_automation_bots_bot_reads_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_bots_bot_reads_proto_rawDesc), len(file_actors_feature_automation_bots_bot_reads_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -60,3 +60,47 @@ func (m *BotUser) MarshalVT() ([]byte, error)                   { return ProtoMa
 func (m *BotUser) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *BotUser) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *BotUser) CloneVT() *BotUser                            { return ProtoClone(m).(*BotUser) }
+
+func (m *NumberReplyBlockRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NumberReplyBlockRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NumberReplyBlockRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NumberReplyBlockRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NumberReplyBlockRequest) CloneVT() *NumberReplyBlockRequest {
+	return ProtoClone(m).(*NumberReplyBlockRequest)
+}
+
+func (m *FindReplyBlockRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FindReplyBlockRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindReplyBlockRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindReplyBlockRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindReplyBlockRequest) CloneVT() *FindReplyBlockRequest {
+	return ProtoClone(m).(*FindReplyBlockRequest)
+}
+
+func (m *FindReplyBlockResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FindReplyBlockResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindReplyBlockResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindReplyBlockResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindReplyBlockResponse) CloneVT() *FindReplyBlockResponse {
+	return ProtoClone(m).(*FindReplyBlockResponse)
+}
+
+func (m *ReplyBlock) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ReplyBlock) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ReplyBlock) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ReplyBlock) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ReplyBlock) CloneVT() *ReplyBlock                         { return ProtoClone(m).(*ReplyBlock) }
+
+func (m *ReplyBlockNumber) SizeVT() int                { return ProtoSize(m) }
+func (m *ReplyBlockNumber) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReplyBlockNumber) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReplyBlockNumber) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReplyBlockNumber) CloneVT() *ReplyBlockNumber { return ProtoClone(m).(*ReplyBlockNumber) }

@@ -255,6 +255,7 @@ type Thread struct {
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"`                                  // The member count of the tribe or page at the time of the last comment.
 	NotifiedAt    int64                  `protobuf:"varint,8,opt,name=notified_at,json=notifiedAt,proto3" json:"notified_at,omitempty"`          // When the post's author was last notified of a comment, in Unix milliseconds.
 	LastReplyAt   int64                  `protobuf:"varint,9,opt,name=last_reply_at,json=lastReplyAt,proto3" json:"last_reply_at,omitempty"`     // Unix milliseconds.
+	Owner         uint32                 `protobuf:"varint,11,opt,name=owner,proto3" json:"owner,omitempty"`                                     // The member number of a named thread's creator, or 0.
 	RootFollowed  bool                   `protobuf:"varint,10,opt,name=root_followed,json=rootFollowed,proto3" json:"root_followed,omitempty"`   // Whether the first reply has made the root's author a follower.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -349,6 +350,13 @@ func (x *Thread) GetNotifiedAt() int64 {
 func (x *Thread) GetLastReplyAt() int64 {
 	if x != nil {
 		return x.LastReplyAt
+	}
+	return 0
+}
+
+func (x *Thread) GetOwner() uint32 {
+	if x != nil {
+		return x.Owner
 	}
 	return 0
 }
@@ -463,7 +471,7 @@ const file_actors_feature_community_comments_comment_items_proto_rawDesc = "" +
 	"\tthread_id\x18\x03 \x01(\x04R\bthreadId\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x127\n" +
 	"\rcomment_error\x18\a \x01(\v2\x12.kith.v1.ErrorInfoR\fcommentError\x12\x18\n" +
-	"\adeletes\x18\x06 \x01(\bR\adeletesJ\x04\b\x05\x10\x06\"\xfc\x02\n" +
+	"\adeletes\x18\x06 \x01(\bR\adeletesJ\x04\b\x05\x10\x06\"\x92\x03\n" +
 	"\x06Thread\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12!\n" +
 	"\fannounced_at\x18\x02 \x01(\x03R\vannouncedAt\x12\x10\n" +
@@ -474,7 +482,8 @@ const file_actors_feature_community_comments_comment_items_proto_rawDesc = "" +
 	"\amembers\x18\a \x01(\rR\amembers\x12\x1f\n" +
 	"\vnotified_at\x18\b \x01(\x03R\n" +
 	"notifiedAt\x12\"\n" +
-	"\rlast_reply_at\x18\t \x01(\x03R\vlastReplyAt\x12#\n" +
+	"\rlast_reply_at\x18\t \x01(\x03R\vlastReplyAt\x12\x14\n" +
+	"\x05owner\x18\v \x01(\rR\x05owner\x12#\n" +
 	"\rroot_followed\x18\n" +
 	" \x01(\bR\frootFollowed:J\x9a\xb5\x18F\b\x80\x03\x1a;to count a post’s comments and notify readers of new ones0\x03@\x01X\x01\"\xc9\x01\n" +
 	"\aComment\x12\x16\n" +

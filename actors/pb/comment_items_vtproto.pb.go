@@ -89,6 +89,7 @@ func (m *Thread) CloneVT() *Thread {
 	r.Members = m.Members
 	r.NotifiedAt = m.NotifiedAt
 	r.LastReplyAt = m.LastReplyAt
+	r.Owner = m.Owner
 	r.RootFollowed = m.RootFollowed
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -351,6 +352,11 @@ func (m *Thread) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Owner != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Owner))
+		i--
+		dAtA[i] = 0x58
+	}
 	if m.RootFollowed {
 		i--
 		if m.RootFollowed {
@@ -596,6 +602,9 @@ func (m *Thread) SizeVT() (n int) {
 	}
 	if m.RootFollowed {
 		n += 2
+	}
+	if m.Owner != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Owner))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1415,6 +1424,25 @@ func (m *Thread) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.RootFollowed = bool(v != 0)
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Owner", wireType)
+			}
+			m.Owner = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Owner |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -342,9 +342,10 @@ type PostAccessResponse struct {
 	Widened      uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`       // See PostSettings.widened.
 	Restricted   bool                   `protobuf:"varint,12,opt,name=restricted,proto3" json:"restricted,omitempty"` // Whether the post's audience is narrower than all members.
 	// The next fields are set only for a message in a group or channel.
-	ChatType          Conversation_Type `protobuf:"varint,14,opt,name=chat_type,json=chatType,proto3,enum=kith.v1.Conversation_Type" json:"chat_type,omitempty"`
-	AutoDeleteSeconds uint32            `protobuf:"varint,15,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
-	SlowModeSeconds   uint32            `protobuf:"varint,16,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // Zero if the user is exempt.
+	ChatType          Conversation_Type         `protobuf:"varint,14,opt,name=chat_type,json=chatType,proto3,enum=kith.v1.Conversation_Type" json:"chat_type,omitempty"`
+	AutoDeleteSeconds uint32                    `protobuf:"varint,15,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	SlowModeSeconds   uint32                    `protobuf:"varint,16,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // Zero if the user is exempt.
+	Bots              []*PostAccessResponse_Bot `protobuf:"bytes,17,rep,name=bots,proto3" json:"bots,omitempty"`                                                 // The group's bots that can read the thread.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -484,6 +485,13 @@ func (x *PostAccessResponse) GetSlowModeSeconds() uint32 {
 	return 0
 }
 
+func (x *PostAccessResponse) GetBots() []*PostAccessResponse_Bot {
+	if x != nil {
+		return x.Bots
+	}
+	return nil
+}
+
 type MayReadPostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Author        string                 `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"`
@@ -604,6 +612,58 @@ func (x *MayReadPostResponse) GetAdultsOnly() bool {
 	return false
 }
 
+type PostAccessResponse_Bot struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	ReadsAll      bool                   `protobuf:"varint,2,opt,name=reads_all,json=readsAll,proto3" json:"reads_all,omitempty"` // Whether privacy mode is off in this thread.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PostAccessResponse_Bot) Reset() {
+	*x = PostAccessResponse_Bot{}
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PostAccessResponse_Bot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PostAccessResponse_Bot) ProtoMessage() {}
+
+func (x *PostAccessResponse_Bot) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PostAccessResponse_Bot.ProtoReflect.Descriptor instead.
+func (*PostAccessResponse_Bot) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{3, 0}
+}
+
+func (x *PostAccessResponse_Bot) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *PostAccessResponse_Bot) GetReadsAll() bool {
+	if x != nil {
+		return x.ReadsAll
+	}
+	return false
+}
+
 var File_actors_feature_community_posts_post_items_proto protoreflect.FileDescriptor
 
 const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
@@ -636,7 +696,7 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\x11PostAccessRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x91\x04\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x83\x05\n" +
 	"\x12PostAccessResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -655,7 +715,11 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"restricted\x127\n" +
 	"\tchat_type\x18\x0e \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\bchatType\x12.\n" +
 	"\x13auto_delete_seconds\x18\x0f \x01(\rR\x11autoDeleteSeconds\x12*\n" +
-	"\x11slow_mode_seconds\x18\x10 \x01(\rR\x0fslowModeSecondsJ\x04\b\x05\x10\x06\"o\n" +
+	"\x11slow_mode_seconds\x18\x10 \x01(\rR\x0fslowModeSeconds\x123\n" +
+	"\x04bots\x18\x11 \x03(\v2\x1f.kith.v1.PostAccessResponse.BotR\x04bots\x1a;\n" +
+	"\x03Bot\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
+	"\treads_all\x18\x02 \x01(\bR\breadsAllJ\x04\b\x05\x10\x06\"o\n" +
 	"\x12MayReadPostRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
@@ -678,42 +742,44 @@ func file_actors_feature_community_posts_post_items_proto_rawDescGZIP() []byte {
 	return file_actors_feature_community_posts_post_items_proto_rawDescData
 }
 
-var file_actors_feature_community_posts_post_items_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_community_posts_post_items_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_actors_feature_community_posts_post_items_proto_goTypes = []any{
-	(*PostItem)(nil),            // 0: kith.v1.PostItem
-	(*ListPostsResponse)(nil),   // 1: kith.v1.ListPostsResponse
-	(*PostAccessRequest)(nil),   // 2: kith.v1.PostAccessRequest
-	(*PostAccessResponse)(nil),  // 3: kith.v1.PostAccessResponse
-	(*MayReadPostRequest)(nil),  // 4: kith.v1.MayReadPostRequest
-	(*MayReadPostResponse)(nil), // 5: kith.v1.MayReadPostResponse
-	(Role)(0),                   // 6: kith.v1.Role
-	(*Content)(nil),             // 7: kith.v1.Content
-	(*Readers)(nil),             // 8: kith.v1.Readers
-	(*CommentItem)(nil),         // 9: kith.v1.CommentItem
-	(*Forwarded)(nil),           // 10: kith.v1.Forwarded
-	(*Generated)(nil),           // 11: kith.v1.Generated
-	(Right_Kind)(0),             // 12: kith.v1.Right.Kind
-	(*ErrorInfo)(nil),           // 13: kith.v1.ErrorInfo
-	(Conversation_Type)(0),      // 14: kith.v1.Conversation.Type
-	(Readers_Kind)(0),           // 15: kith.v1.Readers.Kind
+	(*PostItem)(nil),               // 0: kith.v1.PostItem
+	(*ListPostsResponse)(nil),      // 1: kith.v1.ListPostsResponse
+	(*PostAccessRequest)(nil),      // 2: kith.v1.PostAccessRequest
+	(*PostAccessResponse)(nil),     // 3: kith.v1.PostAccessResponse
+	(*MayReadPostRequest)(nil),     // 4: kith.v1.MayReadPostRequest
+	(*MayReadPostResponse)(nil),    // 5: kith.v1.MayReadPostResponse
+	(*PostAccessResponse_Bot)(nil), // 6: kith.v1.PostAccessResponse.Bot
+	(Role)(0),                      // 7: kith.v1.Role
+	(*Content)(nil),                // 8: kith.v1.Content
+	(*Readers)(nil),                // 9: kith.v1.Readers
+	(*CommentItem)(nil),            // 10: kith.v1.CommentItem
+	(*Forwarded)(nil),              // 11: kith.v1.Forwarded
+	(*Generated)(nil),              // 12: kith.v1.Generated
+	(Right_Kind)(0),                // 13: kith.v1.Right.Kind
+	(*ErrorInfo)(nil),              // 14: kith.v1.ErrorInfo
+	(Conversation_Type)(0),         // 15: kith.v1.Conversation.Type
+	(Readers_Kind)(0),              // 16: kith.v1.Readers.Kind
 }
 var file_actors_feature_community_posts_post_items_proto_depIdxs = []int32{
-	6,  // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
-	7,  // 1: kith.v1.PostItem.content:type_name -> kith.v1.Content
-	8,  // 2: kith.v1.PostItem.readers:type_name -> kith.v1.Readers
-	9,  // 3: kith.v1.PostItem.latest:type_name -> kith.v1.CommentItem
-	10, // 4: kith.v1.PostItem.forwarded:type_name -> kith.v1.Forwarded
-	11, // 5: kith.v1.PostItem.generated:type_name -> kith.v1.Generated
+	7,  // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
+	8,  // 1: kith.v1.PostItem.content:type_name -> kith.v1.Content
+	9,  // 2: kith.v1.PostItem.readers:type_name -> kith.v1.Readers
+	10, // 3: kith.v1.PostItem.latest:type_name -> kith.v1.CommentItem
+	11, // 4: kith.v1.PostItem.forwarded:type_name -> kith.v1.Forwarded
+	12, // 5: kith.v1.PostItem.generated:type_name -> kith.v1.Generated
 	0,  // 6: kith.v1.ListPostsResponse.posts:type_name -> kith.v1.PostItem
-	12, // 7: kith.v1.PostAccessResponse.rights:type_name -> kith.v1.Right.Kind
-	13, // 8: kith.v1.PostAccessResponse.comment_error:type_name -> kith.v1.ErrorInfo
-	14, // 9: kith.v1.PostAccessResponse.chat_type:type_name -> kith.v1.Conversation.Type
-	15, // 10: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	13, // 7: kith.v1.PostAccessResponse.rights:type_name -> kith.v1.Right.Kind
+	14, // 8: kith.v1.PostAccessResponse.comment_error:type_name -> kith.v1.ErrorInfo
+	15, // 9: kith.v1.PostAccessResponse.chat_type:type_name -> kith.v1.Conversation.Type
+	6,  // 10: kith.v1.PostAccessResponse.bots:type_name -> kith.v1.PostAccessResponse.Bot
+	16, // 11: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_community_posts_post_items_proto_init() }
@@ -732,7 +798,7 @@ func file_actors_feature_community_posts_post_items_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_posts_post_items_proto_rawDesc), len(file_actors_feature_community_posts_post_items_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

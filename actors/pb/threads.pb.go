@@ -79,9 +79,12 @@ type ThreadItem struct {
 	Replies       uint32                 `protobuf:"varint,3,opt,name=replies,proto3" json:"replies,omitempty"`                              // The number of replies, except deleted ones.
 	LastReplyAt   int64                  `protobuf:"varint,4,opt,name=last_reply_at,json=lastReplyAt,proto3" json:"last_reply_at,omitempty"` // Unix milliseconds. Zero if there has been no reply.
 	Following     ThreadItem_Following   `protobuf:"varint,5,opt,name=following,proto3,enum=kith.v1.ThreadItem_Following" json:"following,omitempty"`
-	Unread        uint32                 `protobuf:"varint,6,opt,name=unread,proto3" json:"unread,omitempty"` // The number of unread replies. Zero unless the caller follows the thread.
-	Read          uint64                 `protobuf:"varint,7,opt,name=read,proto3" json:"read,omitempty"`     // The seq in the thread of the last reply that the caller has read.
-	Root          *Quote                 `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`      // An excerpt of the root. Only List sets it.
+	Unread        uint32                 `protobuf:"varint,6,opt,name=unread,proto3" json:"unread,omitempty"`                         // The number of unread replies. Zero unless the caller follows the thread.
+	Read          uint64                 `protobuf:"varint,7,opt,name=read,proto3" json:"read,omitempty"`                             // The seq in the thread of the last reply that the caller has read.
+	Root          *Quote                 `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`                              // An excerpt of the root. Only List sets it, and not for the tenant.
+	Name          string                 `protobuf:"bytes,9,opt,name=name,proto3" json:"name,omitempty"`                              // Empty unless an app's backend has set it.
+	OwnerId       string                 `protobuf:"bytes,10,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`        // The user that the app's backend has named as the creator, if any.
+	CreatedAt     int64                  `protobuf:"varint,11,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds. Set only for a named thread.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,6 +173,27 @@ func (x *ThreadItem) GetRoot() *Quote {
 		return x.Root
 	}
 	return nil
+}
+
+func (x *ThreadItem) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ThreadItem) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
+func (x *ThreadItem) GetCreatedAt() int64 {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return 0
 }
 
 type GetThreadRequest struct {
@@ -584,6 +608,290 @@ func (x *ThreadResponse) GetThread() *ThreadItem {
 	return nil
 }
 
+type DescribeThreadRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The thread's ID.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The number of followers per page.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DescribeThreadRequest) Reset() {
+	*x = DescribeThreadRequest{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeThreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeThreadRequest) ProtoMessage() {}
+
+func (x *DescribeThreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeThreadRequest.ProtoReflect.Descriptor instead.
+func (*DescribeThreadRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DescribeThreadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *DescribeThreadRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *DescribeThreadRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type DescribeThreadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Thread        *ThreadItem            `protobuf:"bytes,1,opt,name=thread,proto3" json:"thread,omitempty"`
+	ParentId      uint64                 `protobuf:"varint,2,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // The ID of the group or channel.
+	FollowerIds   []string               `protobuf:"bytes,3,rep,name=follower_ids,json=followerIds,proto3" json:"follower_ids,omitempty"`
+	Cursor        string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeThreadResponse) Reset() {
+	*x = DescribeThreadResponse{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeThreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeThreadResponse) ProtoMessage() {}
+
+func (x *DescribeThreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeThreadResponse.ProtoReflect.Descriptor instead.
+func (*DescribeThreadResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *DescribeThreadResponse) GetThread() *ThreadItem {
+	if x != nil {
+		return x.Thread
+	}
+	return nil
+}
+
+func (x *DescribeThreadResponse) GetParentId() uint64 {
+	if x != nil {
+		return x.ParentId
+	}
+	return 0
+}
+
+func (x *DescribeThreadResponse) GetFollowerIds() []string {
+	if x != nil {
+		return x.FollowerIds
+	}
+	return nil
+}
+
+func (x *DescribeThreadResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type SetThreadNameRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The thread's ID.
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                      // 1 to 64 characters.
+	OwnerId        string                 `protobuf:"bytes,4,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"` // Optional. A follower to record as the creator. It grants no rights.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SetThreadNameRequest) Reset() {
+	*x = SetThreadNameRequest{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetThreadNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetThreadNameRequest) ProtoMessage() {}
+
+func (x *SetThreadNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetThreadNameRequest.ProtoReflect.Descriptor instead.
+func (*SetThreadNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SetThreadNameRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SetThreadNameRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SetThreadNameRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetThreadNameRequest) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
+type ClearThreadRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The thread's ID.
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ClearThreadRequest) Reset() {
+	*x = ClearThreadRequest{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearThreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearThreadRequest) ProtoMessage() {}
+
+func (x *ClearThreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearThreadRequest.ProtoReflect.Descriptor instead.
+func (*ClearThreadRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ClearThreadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ClearThreadRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+type ClearThreadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearThreadResponse) Reset() {
+	*x = ClearThreadResponse{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearThreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearThreadResponse) ProtoMessage() {}
+
+func (x *ClearThreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearThreadResponse.ProtoReflect.Descriptor instead.
+func (*ClearThreadResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{12}
+}
+
 type ThreadStateRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -594,7 +902,7 @@ type ThreadStateRequest struct {
 
 func (x *ThreadStateRequest) Reset() {
 	*x = ThreadStateRequest{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[8]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +914,7 @@ func (x *ThreadStateRequest) String() string {
 func (*ThreadStateRequest) ProtoMessage() {}
 
 func (x *ThreadStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[8]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +927,7 @@ func (x *ThreadStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadStateRequest.ProtoReflect.Descriptor instead.
 func (*ThreadStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ThreadStateRequest) GetConversationId() uint64 {
@@ -645,7 +953,7 @@ type AnnounceThreadRequest struct {
 
 func (x *AnnounceThreadRequest) Reset() {
 	*x = AnnounceThreadRequest{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[9]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -657,7 +965,7 @@ func (x *AnnounceThreadRequest) String() string {
 func (*AnnounceThreadRequest) ProtoMessage() {}
 
 func (x *AnnounceThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[9]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +978,7 @@ func (x *AnnounceThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceThreadRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceThreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AnnounceThreadRequest) GetChange() *ThreadChanged {
@@ -688,7 +996,7 @@ type AnnounceThreadResponse struct {
 
 func (x *AnnounceThreadResponse) Reset() {
 	*x = AnnounceThreadResponse{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[10]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +1008,7 @@ func (x *AnnounceThreadResponse) String() string {
 func (*AnnounceThreadResponse) ProtoMessage() {}
 
 func (x *AnnounceThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[10]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +1021,7 @@ func (x *AnnounceThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceThreadResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceThreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{15}
 }
 
 type NotifyFollowersRequest struct {
@@ -727,7 +1035,7 @@ type NotifyFollowersRequest struct {
 
 func (x *NotifyFollowersRequest) Reset() {
 	*x = NotifyFollowersRequest{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[11]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -739,7 +1047,7 @@ func (x *NotifyFollowersRequest) String() string {
 func (*NotifyFollowersRequest) ProtoMessage() {}
 
 func (x *NotifyFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[11]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -752,7 +1060,7 @@ func (x *NotifyFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyFollowersRequest.ProtoReflect.Descriptor instead.
 func (*NotifyFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *NotifyFollowersRequest) GetReply() uint64 {
@@ -784,7 +1092,7 @@ type NotifyFollowersResponse struct {
 
 func (x *NotifyFollowersResponse) Reset() {
 	*x = NotifyFollowersResponse{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[12]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +1104,7 @@ func (x *NotifyFollowersResponse) String() string {
 func (*NotifyFollowersResponse) ProtoMessage() {}
 
 func (x *NotifyFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[12]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +1117,7 @@ func (x *NotifyFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyFollowersResponse.ProtoReflect.Descriptor instead.
 func (*NotifyFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{17}
 }
 
 // ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
@@ -826,7 +1134,7 @@ type ThreadChanged struct {
 
 func (x *ThreadChanged) Reset() {
 	*x = ThreadChanged{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[13]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +1146,7 @@ func (x *ThreadChanged) String() string {
 func (*ThreadChanged) ProtoMessage() {}
 
 func (x *ThreadChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[13]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +1159,7 @@ func (x *ThreadChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadChanged.ProtoReflect.Descriptor instead.
 func (*ThreadChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ThreadChanged) GetSeq() uint64 {
@@ -885,7 +1193,7 @@ type ThreadFollower struct {
 
 func (x *ThreadFollower) Reset() {
 	*x = ThreadFollower{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[14]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +1205,7 @@ func (x *ThreadFollower) String() string {
 func (*ThreadFollower) ProtoMessage() {}
 
 func (x *ThreadFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[14]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +1218,7 @@ func (x *ThreadFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadFollower.ProtoReflect.Descriptor instead.
 func (*ThreadFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ThreadFollower) GetMuted() bool {
@@ -930,7 +1238,7 @@ type ThreadNoticeDue struct {
 
 func (x *ThreadNoticeDue) Reset() {
 	*x = ThreadNoticeDue{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[15]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1250,7 @@ func (x *ThreadNoticeDue) String() string {
 func (*ThreadNoticeDue) ProtoMessage() {}
 
 func (x *ThreadNoticeDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[15]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,14 +1263,14 @@ func (x *ThreadNoticeDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadNoticeDue.ProtoReflect.Descriptor instead.
 func (*ThreadNoticeDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{20}
 }
 
 var File_actors_feature_community_comments_threads_proto protoreflect.FileDescriptor
 
 const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\n" +
-	"/actors/feature/community/comments/threads.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a actors/conversation/quotes.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xc7\x02\n" +
+	"/actors/feature/community/comments/threads.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a actors/conversation/quotes.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x95\x03\n" +
 	"\n" +
 	"ThreadItem\x12\x1b\n" +
 	"\tthread_id\x18\x01 \x01(\x04R\bthreadId\x12\x10\n" +
@@ -972,7 +1280,12 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\tfollowing\x18\x05 \x01(\x0e2\x1d.kith.v1.ThreadItem.FollowingR\tfollowing\x12\x16\n" +
 	"\x06unread\x18\x06 \x01(\rR\x06unread\x12\x12\n" +
 	"\x04read\x18\a \x01(\x04R\x04read\x12\"\n" +
-	"\x04root\x18\b \x01(\v2\x0e.kith.v1.QuoteR\x04root\"?\n" +
+	"\x04root\x18\b \x01(\v2\x0e.kith.v1.QuoteR\x04root\x12\x12\n" +
+	"\x04name\x18\t \x01(\tR\x04name\x12\x19\n" +
+	"\bowner_id\x18\n" +
+	" \x01(\tR\aownerId\x12\x1d\n" +
+	"\n" +
+	"created_at\x18\v \x01(\x03R\tcreatedAt\"?\n" +
 	"\tFollowing\x12\x19\n" +
 	"\x15FOLLOWING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFOLLOWED\x10\x01\x12\t\n" +
@@ -1006,7 +1319,27 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
 	"\athrough\x18\x04 \x01(\x04R\athrough\"=\n" +
 	"\x0eThreadResponse\x12+\n" +
-	"\x06thread\x18\x01 \x01(\v2\x13.kith.v1.ThreadItemR\x06thread\"O\n" +
+	"\x06thread\x18\x01 \x01(\v2\x13.kith.v1.ThreadItemR\x06thread\"n\n" +
+	"\x15DescribeThreadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x9d\x01\n" +
+	"\x16DescribeThreadResponse\x12+\n" +
+	"\x06thread\x18\x01 \x01(\v2\x13.kith.v1.ThreadItemR\x06thread\x12\x1b\n" +
+	"\tparent_id\x18\x02 \x01(\x04R\bparentId\x12!\n" +
+	"\ffollower_ids\x18\x03 \x03(\tR\vfollowerIds\x12\x16\n" +
+	"\x06cursor\x18\x04 \x01(\tR\x06cursor\"\x93\x01\n" +
+	"\x14SetThreadNameRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12\x19\n" +
+	"\bowner_id\x18\x04 \x01(\tR\aownerId\"\\\n" +
+	"\x12ClearThreadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\"\x15\n" +
+	"\x13ClearThreadResponse\"O\n" +
 	"\x12ThreadStateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"G\n" +
@@ -1024,17 +1357,21 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\rlast_reply_at\x18\x03 \x01(\x03R\vlastReplyAt:\v\x92\xb5\x18\a\b\xfb\x04\x10\x03\x18\x01\"\x8f\x01\n" +
 	"\x0eThreadFollower\x12\x14\n" +
 	"\x05muted\x18\x01 \x01(\bR\x05muted:g\x9a\xb5\x18c\b\x86\x03\x1a7to notify you of replies in the threads that you follow*\x1cconversations/<id>/following0\x01@\x01J\x01\x02X\x01\"\\\n" +
-	"\x0fThreadNoticeDue:I\x9a\xb5\x18E\b\x87\x03\x1a7to notify you of replies in the threads that you follow0\x01@\x01J\x01\x02X\x012\xb1\x05\n" +
+	"\x0fThreadNoticeDue:I\x9a\xb5\x18E\b\x87\x03\x1a7to notify you of replies in the threads that you follow0\x01@\x01J\x01\x02X\x012\xe9\a\n" +
 	"\aThreads\x12^\n" +
-	"\x04Open\x12\x19.kith.v1.GetThreadRequest\x1a\x1a.kith.v1.GetThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12_\n" +
-	"\x04List\x12\x1b.kith.v1.ListThreadsRequest\x1a\x1c.kith.v1.ListThreadsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12c\n" +
+	"\x04Open\x12\x19.kith.v1.GetThreadRequest\x1a\x1a.kith.v1.GetThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12a\n" +
+	"\x04List\x12\x1b.kith.v1.ListThreadsRequest\x1a\x1c.kith.v1.ListThreadsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12c\n" +
 	"\fSetFollowing\x12\x1c.kith.v1.FollowThreadRequest\x1a\x17.kith.v1.ThreadResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x12f\n" +
-	"\bMarkRead\x12\x1e.kith.v1.MarkThreadReadRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id0\x01@\x01\x90\x01\x01\xc0\x01\x01\x12`\n" +
+	"\bMarkRead\x12\x1e.kith.v1.MarkThreadReadRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id0\x01@\x01\x90\x01\x01\xc0\x01\x01\x12m\n" +
+	"\bDescribe\x12\x1e.kith.v1.DescribeThreadRequest\x1a\x1f.kith.v1.DescribeThreadResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x90\x02\x01\x12`\n" +
+	"\aSetName\x12\x1d.kith.v1.SetThreadNameRequest\x1a\x17.kith.v1.ThreadResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12c\n" +
+	"\x05Clear\x12\x1b.kith.v1.ClearThreadRequest\x1a\x1c.kith.v1.ClearThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id(\x010\x01@\x01p\x05\x12`\n" +
 	"\x05State\x12\x1b.kith.v1.ThreadStateRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12Y\n" +
 	"\bAnnounce\x12\x1e.kith.v1.AnnounceThreadRequest\x1a\x1f.kith.v1.AnnounceThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"NotifyPage\x12\x1f.kith.v1.NotifyFollowersRequest\x1a .kith.v1.NotifyFollowersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x82\x02\xaa\xb6\x18\xed\x01\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\xab\x02\xaa\xb6\x18%\n" +
+	"\tfollowing\x1a\x10подписка\"\x06关注\xaa\xb6\x18\xed\x01\n" +
 	"7to notify you of replies in the threads that you follow\x1a}чтобы сообщать вам об ответах в обсуждениях, на которые вы подписаны\"3用于在你关注的话题有新回复时通知你Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1050,7 +1387,7 @@ func file_actors_feature_community_comments_threads_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_community_comments_threads_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_community_comments_threads_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_actors_feature_community_comments_threads_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_actors_feature_community_comments_threads_proto_goTypes = []any{
 	(ThreadItem_Following)(0),       // 0: kith.v1.ThreadItem.Following
 	(*ThreadItem)(nil),              // 1: kith.v1.ThreadItem
@@ -1061,47 +1398,59 @@ var file_actors_feature_community_comments_threads_proto_goTypes = []any{
 	(*FollowThreadRequest)(nil),     // 6: kith.v1.FollowThreadRequest
 	(*MarkThreadReadRequest)(nil),   // 7: kith.v1.MarkThreadReadRequest
 	(*ThreadResponse)(nil),          // 8: kith.v1.ThreadResponse
-	(*ThreadStateRequest)(nil),      // 9: kith.v1.ThreadStateRequest
-	(*AnnounceThreadRequest)(nil),   // 10: kith.v1.AnnounceThreadRequest
-	(*AnnounceThreadResponse)(nil),  // 11: kith.v1.AnnounceThreadResponse
-	(*NotifyFollowersRequest)(nil),  // 12: kith.v1.NotifyFollowersRequest
-	(*NotifyFollowersResponse)(nil), // 13: kith.v1.NotifyFollowersResponse
-	(*ThreadChanged)(nil),           // 14: kith.v1.ThreadChanged
-	(*ThreadFollower)(nil),          // 15: kith.v1.ThreadFollower
-	(*ThreadNoticeDue)(nil),         // 16: kith.v1.ThreadNoticeDue
-	(*Quote)(nil),                   // 17: kith.v1.Quote
-	(Right_Kind)(0),                 // 18: kith.v1.Right.Kind
-	(*ErrorInfo)(nil),               // 19: kith.v1.ErrorInfo
+	(*DescribeThreadRequest)(nil),   // 9: kith.v1.DescribeThreadRequest
+	(*DescribeThreadResponse)(nil),  // 10: kith.v1.DescribeThreadResponse
+	(*SetThreadNameRequest)(nil),    // 11: kith.v1.SetThreadNameRequest
+	(*ClearThreadRequest)(nil),      // 12: kith.v1.ClearThreadRequest
+	(*ClearThreadResponse)(nil),     // 13: kith.v1.ClearThreadResponse
+	(*ThreadStateRequest)(nil),      // 14: kith.v1.ThreadStateRequest
+	(*AnnounceThreadRequest)(nil),   // 15: kith.v1.AnnounceThreadRequest
+	(*AnnounceThreadResponse)(nil),  // 16: kith.v1.AnnounceThreadResponse
+	(*NotifyFollowersRequest)(nil),  // 17: kith.v1.NotifyFollowersRequest
+	(*NotifyFollowersResponse)(nil), // 18: kith.v1.NotifyFollowersResponse
+	(*ThreadChanged)(nil),           // 19: kith.v1.ThreadChanged
+	(*ThreadFollower)(nil),          // 20: kith.v1.ThreadFollower
+	(*ThreadNoticeDue)(nil),         // 21: kith.v1.ThreadNoticeDue
+	(*Quote)(nil),                   // 22: kith.v1.Quote
+	(Right_Kind)(0),                 // 23: kith.v1.Right.Kind
+	(*ErrorInfo)(nil),               // 24: kith.v1.ErrorInfo
 }
 var file_actors_feature_community_comments_threads_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.ThreadItem.following:type_name -> kith.v1.ThreadItem.Following
-	17, // 1: kith.v1.ThreadItem.root:type_name -> kith.v1.Quote
+	22, // 1: kith.v1.ThreadItem.root:type_name -> kith.v1.Quote
 	1,  // 2: kith.v1.GetThreadResponse.thread:type_name -> kith.v1.ThreadItem
-	18, // 3: kith.v1.GetThreadResponse.rights:type_name -> kith.v1.Right.Kind
-	19, // 4: kith.v1.GetThreadResponse.send_error:type_name -> kith.v1.ErrorInfo
+	23, // 3: kith.v1.GetThreadResponse.rights:type_name -> kith.v1.Right.Kind
+	24, // 4: kith.v1.GetThreadResponse.send_error:type_name -> kith.v1.ErrorInfo
 	1,  // 5: kith.v1.ListThreadsResponse.threads:type_name -> kith.v1.ThreadItem
 	0,  // 6: kith.v1.FollowThreadRequest.following:type_name -> kith.v1.ThreadItem.Following
 	1,  // 7: kith.v1.ThreadResponse.thread:type_name -> kith.v1.ThreadItem
-	14, // 8: kith.v1.AnnounceThreadRequest.change:type_name -> kith.v1.ThreadChanged
-	2,  // 9: kith.v1.Threads.Open:input_type -> kith.v1.GetThreadRequest
-	4,  // 10: kith.v1.Threads.List:input_type -> kith.v1.ListThreadsRequest
-	6,  // 11: kith.v1.Threads.SetFollowing:input_type -> kith.v1.FollowThreadRequest
-	7,  // 12: kith.v1.Threads.MarkRead:input_type -> kith.v1.MarkThreadReadRequest
-	9,  // 13: kith.v1.Threads.State:input_type -> kith.v1.ThreadStateRequest
-	10, // 14: kith.v1.Threads.Announce:input_type -> kith.v1.AnnounceThreadRequest
-	12, // 15: kith.v1.Threads.NotifyPage:input_type -> kith.v1.NotifyFollowersRequest
-	3,  // 16: kith.v1.Threads.Open:output_type -> kith.v1.GetThreadResponse
-	5,  // 17: kith.v1.Threads.List:output_type -> kith.v1.ListThreadsResponse
-	8,  // 18: kith.v1.Threads.SetFollowing:output_type -> kith.v1.ThreadResponse
-	8,  // 19: kith.v1.Threads.MarkRead:output_type -> kith.v1.ThreadResponse
-	8,  // 20: kith.v1.Threads.State:output_type -> kith.v1.ThreadResponse
-	11, // 21: kith.v1.Threads.Announce:output_type -> kith.v1.AnnounceThreadResponse
-	13, // 22: kith.v1.Threads.NotifyPage:output_type -> kith.v1.NotifyFollowersResponse
-	16, // [16:23] is the sub-list for method output_type
-	9,  // [9:16] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	1,  // 8: kith.v1.DescribeThreadResponse.thread:type_name -> kith.v1.ThreadItem
+	19, // 9: kith.v1.AnnounceThreadRequest.change:type_name -> kith.v1.ThreadChanged
+	2,  // 10: kith.v1.Threads.Open:input_type -> kith.v1.GetThreadRequest
+	4,  // 11: kith.v1.Threads.List:input_type -> kith.v1.ListThreadsRequest
+	6,  // 12: kith.v1.Threads.SetFollowing:input_type -> kith.v1.FollowThreadRequest
+	7,  // 13: kith.v1.Threads.MarkRead:input_type -> kith.v1.MarkThreadReadRequest
+	9,  // 14: kith.v1.Threads.Describe:input_type -> kith.v1.DescribeThreadRequest
+	11, // 15: kith.v1.Threads.SetName:input_type -> kith.v1.SetThreadNameRequest
+	12, // 16: kith.v1.Threads.Clear:input_type -> kith.v1.ClearThreadRequest
+	14, // 17: kith.v1.Threads.State:input_type -> kith.v1.ThreadStateRequest
+	15, // 18: kith.v1.Threads.Announce:input_type -> kith.v1.AnnounceThreadRequest
+	17, // 19: kith.v1.Threads.NotifyPage:input_type -> kith.v1.NotifyFollowersRequest
+	3,  // 20: kith.v1.Threads.Open:output_type -> kith.v1.GetThreadResponse
+	5,  // 21: kith.v1.Threads.List:output_type -> kith.v1.ListThreadsResponse
+	8,  // 22: kith.v1.Threads.SetFollowing:output_type -> kith.v1.ThreadResponse
+	8,  // 23: kith.v1.Threads.MarkRead:output_type -> kith.v1.ThreadResponse
+	10, // 24: kith.v1.Threads.Describe:output_type -> kith.v1.DescribeThreadResponse
+	8,  // 25: kith.v1.Threads.SetName:output_type -> kith.v1.ThreadResponse
+	13, // 26: kith.v1.Threads.Clear:output_type -> kith.v1.ClearThreadResponse
+	8,  // 27: kith.v1.Threads.State:output_type -> kith.v1.ThreadResponse
+	16, // 28: kith.v1.Threads.Announce:output_type -> kith.v1.AnnounceThreadResponse
+	18, // 29: kith.v1.Threads.NotifyPage:output_type -> kith.v1.NotifyFollowersResponse
+	20, // [20:30] is the sub-list for method output_type
+	10, // [10:20] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_community_comments_threads_proto_init() }
@@ -1119,7 +1468,7 @@ func file_actors_feature_community_comments_threads_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_threads_proto_rawDesc), len(file_actors_feature_community_comments_threads_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -73,6 +73,56 @@ func (m *ThreadResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ThreadResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ThreadResponse) CloneVT() *ThreadResponse   { return ProtoClone(m).(*ThreadResponse) }
 
+func (m *DescribeThreadRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DescribeThreadRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DescribeThreadRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DescribeThreadRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DescribeThreadRequest) CloneVT() *DescribeThreadRequest {
+	return ProtoClone(m).(*DescribeThreadRequest)
+}
+
+func (m *DescribeThreadResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DescribeThreadResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DescribeThreadResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DescribeThreadResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DescribeThreadResponse) CloneVT() *DescribeThreadResponse {
+	return ProtoClone(m).(*DescribeThreadResponse)
+}
+
+func (m *SetThreadNameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetThreadNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetThreadNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetThreadNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetThreadNameRequest) CloneVT() *SetThreadNameRequest {
+	return ProtoClone(m).(*SetThreadNameRequest)
+}
+
+func (m *ClearThreadRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ClearThreadRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClearThreadRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ClearThreadRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClearThreadRequest) CloneVT() *ClearThreadRequest {
+	return ProtoClone(m).(*ClearThreadRequest)
+}
+
+func (m *ClearThreadResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ClearThreadResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClearThreadResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ClearThreadResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClearThreadResponse) CloneVT() *ClearThreadResponse {
+	return ProtoClone(m).(*ClearThreadResponse)
+}
+
 func (m *ThreadStateRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ThreadStateRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ThreadStateRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -26,9 +26,9 @@ var budgetExemptions = []string{
 }
 
 // budgetDeletions lists the DELETE endpoints that must succeed for an app over its budget, in the order of the test's calls.
-// "DELETE chatrooms/{id}/ban" is refused, because it changes a setting and deletes nothing.
+// "DELETE chatrooms/{id}/ban" and "DELETE thread/{id}/users" are refused, because they change a setting and delete no content.
 var budgetDeletions = []string{
-	"DELETE metadata/user/{user}", "DELETE users/{user}/contacts/users/{other}", "DELETE users/{user}/blocks/users/{other}",
+	"DELETE thread/{id}", "DELETE metadata/user/{user}", "DELETE users/{user}/contacts/users/{other}", "DELETE users/{user}/blocks/users/{other}",
 	"DELETE chatgroups/{id}/admin/{user}", "DELETE chatgroups/{id}/mute/{user}", "DELETE chatgroups/{id}/blocks/users/{user}",
 	"DELETE chatgroups/{id}/ban", "DELETE chatgroups/{id}/users/{user}", "DELETE chatgroups/{id}",
 	"DELETE chatrooms/{id}/admin/{user}", "DELETE chatrooms/{id}/mute/{user}", "DELETE chatrooms/{id}/blocks/users/{user}",
@@ -59,6 +59,7 @@ func (a *app) exhaustBudget() {
 func TestBudget_AllowsDeletions(t *testing.T) {
 	t.Parallel()
 	a, group, room := newBudgetApp(t)
+	thread, _ := testChat{app: a, id: group}.createThread("Tea", "bob")
 	a.rest("PUT metadata/user/bob", "sign=old").want(200, "")
 	a.rest("POST users/bob/contacts/users/cat", "").want(200, "")
 	a.rest("POST users/bob/blocks/users", `{"usernames":["dan"]}`).want(200, "")
@@ -71,7 +72,7 @@ func TestBudget_AllowsDeletions(t *testing.T) {
 	}
 	a.exhaustBudget()
 
-	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "mute/{user}", "mute/cat",
+	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "thread/{id}", "thread/"+thread, "mute/{user}", "mute/cat",
 		"blocks/users/{user}", "blocks/users/dan", "blocks/users/{other}", "blocks/users/dan", "{user}", "bob", "{other}", "cat")
 	for _, endpoint := range budgetDeletions {
 		got := a.rest(paths.Replace(endpoint), "")
@@ -87,6 +88,8 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 	a.rest("POST users/eve/deactivate", "").want(200, "")
 	mutedRoom := a.rest("POST chatrooms", shopChat).want(200, "").get("data.id")
 	a.rest("POST chatrooms/"+mutedRoom+"/ban", "").want(200, "")
+	thread, _ := testChat{app: a, id: group}.createThread("Tea", "bob")
+	newThread := testChat{app: a, id: group}.threadRequest("Coffee", "bob")
 	a.exhaustBudget()
 
 	bodies := map[string]string{
@@ -97,12 +100,16 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 		"POST chatrooms":                   shopChat,
 		"PUT chatrooms/{id}":               `{"name":"New"}`,
 		"POST chatgroups/{id}/users":       `{"usernames":["cat"]}`,
+		"POST thread":                      newThread,
+		"PUT thread/{id}":                  `{"name":"New"}`,
+		"POST thread/{id}/users":           `{"usernames":["ann"]}`,
+		"DELETE thread/{id}/users":         `{"usernames":["bob"]}`,
 		"POST messages":                    `{"target_type":"users","target":["bob"],"from":"ann","msg":{"type":"txt","msg":"Hello"}}`,
 		"POST messages/users":              `{"to":["bob"],"from":"ann",` + hello + `}`,
 		"POST messages/chatgroups":         `{"to":["` + group + `"],"from":"ann",` + hello + `}`,
 	}
 	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "{user}/activate", "eve/activate",
-		"DELETE chatrooms/{id}", "DELETE chatrooms/"+mutedRoom, "{user}", "cat", "{other}", "dan")
+		"thread/{id}", "thread/"+thread, "DELETE chatrooms/{id}", "DELETE chatrooms/"+mutedRoom, "{user}", "cat", "{other}", "dan")
 	for _, endpoint := range easemob.Endpoints() {
 		if strings.HasPrefix(endpoint, "GET ") || slices.Contains(budgetDeletions, endpoint) || slices.Contains(budgetExemptions, endpoint) {
 			continue

@@ -16,6 +16,7 @@ type chatID string
 type chatRef struct {
 	conversation uint64
 	peer         *pb.BotUser // nil unless the chat is private
+	group, root  uint64      // set if the conversation is a thread
 }
 
 func (r *request) resolveChat(id chatID) (chatRef, error) {
@@ -47,7 +48,7 @@ func (r *request) resolveChat(id chatID) (chatRef, error) {
 	case entity.IsBot(peer.GetUserId()):
 		return chatRef{}, forbidden("bots can't send messages to bots")
 	}
-	return chatRef{peer.GetDirectId(), peer}, err
+	return chatRef{conversation: peer.GetDirectId(), peer: peer}, err
 }
 
 // resolveUser returns the user with an ID of the Bot API, or errUserNotFound.
@@ -67,6 +68,9 @@ func isEntityNumber(n int64) bool { return n > 0 && n < 1<<entity.NumberBits }
 // chatError replaces "chat not found" with 403 if the bot is a former member of the chat. It returns other
 // errors, and nil, unchanged.
 func (r *request) chatError(chat chatRef, err error) error {
+	if hasReason(err, "thread_not_found") {
+		return errThreadNotFound
+	}
 	if chat.peer != nil || !hasReason(err, "conversation_not_found") {
 		return err
 	}
@@ -89,5 +93,8 @@ func (r *request) resolveMessage(p messageParams) (chatRef, uint64, error) {
 		return chatRef{}, 0, badRequest("message identifier is not specified")
 	}
 	chat, err := r.resolveChat(p.ChatID)
-	return chat, uint64(p.MessageID), err
+	if err != nil {
+		return chat, 0, err
+	}
+	return r.locateMessage(chat, p.MessageID)
 }

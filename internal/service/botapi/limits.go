@@ -1,6 +1,7 @@
 package botapi
 
 import (
+	"cmp"
 	"net/netip"
 	"strings"
 	"time"
@@ -49,7 +50,7 @@ func (r *request) takeRequest() error {
 // takeMessage charges one message to the limits of the chat and of the bot, or to neither.
 func (r *request) takeMessage(chat chatRef) error {
 	rate, total := r.messageRates(chat)
-	key := botChat{r.bot.caller.Ref(), chat.conversation}
+	key := botChat{r.bot.caller.Ref(), cmp.Or(chat.group, chat.conversation)}
 	now := r.Now()
 	if wait := r.limits.chatMessages.Take(key, rate, now); wait > 0 {
 		return tooManyRequests(wait)
@@ -65,7 +66,7 @@ func (r *request) takeMessage(chat chatRef) error {
 // album would use up the tokens that the next retry needs.
 func (r *request) chargeMessages(chat chatRef, n int) {
 	rate, total := r.messageRates(chat)
-	r.limits.chatMessages.Charge(botChat{r.bot.caller.Ref(), chat.conversation}, rate, n, r.Now())
+	r.limits.chatMessages.Charge(botChat{r.bot.caller.Ref(), cmp.Or(chat.group, chat.conversation)}, rate, n, r.Now())
 	r.limits.messages.Charge(r.bot.caller.Ref(), total, n, r.Now())
 }
 
@@ -82,7 +83,7 @@ func (r *request) messageRates(chat chatRef) (inChat, total ratelimit.Rate) {
 // takeEdit charges one edit. Edits have their own bucket, so that a progress bar cannot block a reply.
 func (r *request) takeEdit(chat chatRef) error {
 	rate := chatRate(ratelimit.BotChatMessagesPerMinute.Of(r.bot.policy))
-	return rateError(r.limits.chatEdits.Take(botChat{r.bot.caller.Ref(), chat.conversation}, rate, r.Now()))
+	return rateError(r.limits.chatEdits.Take(botChat{r.bot.caller.Ref(), cmp.Or(chat.group, chat.conversation)}, rate, r.Now()))
 }
 
 // takeLookup applies the rate limit of Profiles.Find to another way of learning that a username is taken.

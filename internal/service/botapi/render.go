@@ -15,7 +15,8 @@ type view struct {
 	r        *request
 	chats    map[uint64]*pb.BotChat // by conversation ID
 	messages map[messageKey]*pb.BotMessage
-	users    map[uint64]*User // by number
+	users    map[uint64]*User     // by number
+	replyIDs map[messageKey]int64 // the message_id of each message in a thread
 }
 
 type messageKey struct{ conversation, seq uint64 }
@@ -26,7 +27,8 @@ func (r *request) read(req *pb.BotReadBatchRequest) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.newView(batch), nil
+	v := r.newView(batch)
+	return v, v.numberReplies()
 }
 
 // readChat fetches one chat and some of its messages.
@@ -35,7 +37,9 @@ func (r *request) readChat(conversation uint64, seqs ...uint64) (*view, error) {
 }
 
 func (r *request) newView(batch *pb.BotReadBatchResponse) *view {
-	v := &view{r: r, chats: map[uint64]*pb.BotChat{}, messages: map[messageKey]*pb.BotMessage{}, users: map[uint64]*User{}}
+	v := &view{
+		r: r, chats: map[uint64]*pb.BotChat{}, messages: map[messageKey]*pb.BotMessage{}, users: map[uint64]*User{}, replyIDs: map[messageKey]int64{},
+	}
 	for _, u := range batch.Users {
 		v.users[u.Number] = renderUser(u)
 	}
@@ -72,7 +76,7 @@ func (v *view) chat(conversation uint64) *Chat {
 		return nil
 	}
 	if c.Type != pb.Conversation_DIRECT {
-		return &Chat{ID: -int64(conversation), Type: chatType(c), Title: c.Title, Username: c.Username}
+		return &Chat{ID: -int64(cmp.Or(c.GroupId, conversation)), Type: chatType(c), Title: c.Title, Username: c.Username}
 	}
 	peer := v.user(c.Peer)
 	if peer == nil {
@@ -103,7 +107,8 @@ func (v *view) renderMessage(conversation uint64, m *pb.BotMessage, item uint32)
 		return nil
 	}
 	out := &Message{
-		MessageID: int64(m.Seq), Chat: chat, Date: m.At / 1000, EditDate: sent.EditedAt / 1000,
+		MessageID: v.messageID(conversation, m.Seq), MessageThreadID: int64(v.chats[conversation].Root),
+		Chat: chat, Date: m.At / 1000, EditDate: sent.EditedAt / 1000,
 		ForwardOrigin: v.origin(sent.Forwarded), ViaBot: v.userByID(sent.ViaBot), ReplyMarkup: renderKeyboard(sent.Markup),
 	}
 	v.setSender(out, m.Author)

@@ -153,7 +153,7 @@ func renderCallbackQuery(v *view, u *pb.BotUpdate) (*Update, error) {
 	}
 	q.Message = v.message(u.ConversationId, u.Seq, 0)
 	if chat := v.chat(u.ConversationId); q.Message == nil && chat != nil {
-		q.Message = &Message{MessageID: int64(u.Seq), Chat: chat} // Telegram's InaccessibleMessage.
+		q.Message = &Message{MessageID: v.messageID(u.ConversationId, u.Seq), Chat: chat} // Telegram's InaccessibleMessage.
 	}
 	return &Update{CallbackQuery: q}, nil
 }

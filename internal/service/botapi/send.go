@@ -14,6 +14,7 @@ var errReplyNotFound = badRequest("message to be replied not found")
 // sendParams are the parameters that all methods that send a message share.
 type sendParams struct {
 	ChatID              chatID           `json:"chat_id"`
+	MessageThreadID     int64            `json:"message_thread_id"`
 	DisableNotification bool             `json:"disable_notification"`
 	ReplyParameters     *replyParameters `json:"reply_parameters"`
 	ReplyMarkup         *replyMarkup     `json:"reply_markup"`
@@ -24,7 +25,6 @@ type sendParams struct {
 
 	// These are rejected, because ignoring them would expose the message to other readers than intended.
 	ProtectContent       bool   `json:"protect_content"`
-	MessageThreadID      int64  `json:"message_thread_id"`
 	BusinessConnectionID string `json:"business_connection_id"`
 }
 
@@ -55,8 +55,6 @@ func (r *request) prepareSend(p *sendParams) (o *outgoing, err error) {
 		return nil, unsupported("protect_content")
 	case p.BusinessConnectionID != "":
 		return nil, unsupported("business_connection_id")
-	case p.MessageThreadID != 0:
-		return nil, badRequest("message thread not found")
 	}
 	o = &outgoing{r: r, silent: p.DisableNotification}
 	if o.markup, err = p.ReplyMarkup.native(); err != nil {
@@ -69,7 +67,24 @@ func (r *request) prepareSend(p *sendParams) (o *outgoing, err error) {
 	if err := o.setReply(reply); err != nil {
 		return nil, err
 	}
-	return o, r.takeMessage(o.chat)
+	if err := r.takeMessage(o.chat); err != nil {
+		return nil, err
+	}
+	return o, o.setThread(p.MessageThreadID)
+}
+
+// setThread directs the message to a thread, unless id is 0. A reply to the thread's root needs no quote.
+func (o *outgoing) setThread(id int64) (err error) {
+	if id == 0 || o.chat.root == uint64(id) {
+		return nil
+	}
+	repliesToRoot := o.chat.group == 0 && o.reply.GetSeq() == uint64(id)
+	if o.reply != nil && !repliesToRoot && !o.replyOptional {
+		return errReplyNotFound
+	}
+	o.reply = nil
+	o.chat, err = o.r.openThread(chatRef{conversation: cmp.Or(o.chat.group, o.chat.conversation), peer: o.chat.peer}, id)
+	return err
 }
 
 func (o *outgoing) setReply(p *replyParameters) error {
@@ -85,7 +100,12 @@ func (o *outgoing) setReply(p *replyParameters) error {
 			return unsupported("a reply to a message in another chat")
 		}
 	}
-	o.reply = &pb.Reply{Seq: uint64(p.MessageID)}
+	chat, seq, err := o.r.locateMessage(o.chat, p.MessageID)
+	if err != nil {
+		return err
+	}
+	o.chat = chat // A reply goes to the thread of the message that it answers.
+	o.reply = &pb.Reply{Seq: seq}
 	o.replyOptional = p.AllowSendingWithoutReply
 	if p.Quote == "" {
 		return nil
@@ -159,6 +179,11 @@ func (r *request) writtenMessage(chat chatRef, seq uint64) *Message {
 	m := &Message{MessageID: int64(seq), From: r.bot.user(), Date: time.Now().Unix(), Chat: &Chat{ID: -int64(chat.conversation), Type: "supergroup"}}
 	if chat.peer != nil {
 		m.Chat = &Chat{ID: int64(chat.peer.Number), Type: "private"}
+	}
+	if chat.group != 0 {
+		m.Chat.ID = -int64(chat.group)
+		m.MessageThreadID = int64(chat.root)
+		m.MessageID, _ = r.replyID(chat.group, chat.root, seq) // Zero is Telegram's ID for a message that cannot be used yet.
 	}
 	return m
 }

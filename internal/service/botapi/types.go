@@ -58,21 +58,22 @@ type Chat struct {
 
 // A Message is a message or a service message.
 type Message struct {
-	MessageID      int64                 `json:"message_id"` // the seq
-	From           *User                 `json:"from,omitempty"`
-	SenderChat     *Chat                 `json:"sender_chat,omitempty"`
-	Chat           *Chat                 `json:"chat"`
-	Date           int64                 `json:"date"` // Unix seconds, or 0 if the message is inaccessible
-	EditDate       int64                 `json:"edit_date,omitempty"`
-	ForwardOrigin  *MessageOrigin        `json:"forward_origin,omitempty"`
-	ReplyToMessage *Message              `json:"reply_to_message,omitempty"`
-	Quote          *TextQuote            `json:"quote,omitempty"`
-	ViaBot         *User                 `json:"via_bot,omitempty"`
-	Text           string                `json:"text,omitempty"`
-	Entities       []MessageEntity       `json:"entities,omitempty"`
-	NewChatMembers []*User               `json:"new_chat_members,omitempty"`
-	LeftChatMember *User                 `json:"left_chat_member,omitempty"`
-	ReplyMarkup    *InlineKeyboardMarkup `json:"reply_markup,omitempty"`
+	MessageID       int64                 `json:"message_id"` // the seq, except in a thread
+	MessageThreadID int64                 `json:"message_thread_id,omitempty"`
+	From            *User                 `json:"from,omitempty"`
+	SenderChat      *Chat                 `json:"sender_chat,omitempty"`
+	Chat            *Chat                 `json:"chat"`
+	Date            int64                 `json:"date"` // Unix seconds, or 0 if the message is inaccessible
+	EditDate        int64                 `json:"edit_date,omitempty"`
+	ForwardOrigin   *MessageOrigin        `json:"forward_origin,omitempty"`
+	ReplyToMessage  *Message              `json:"reply_to_message,omitempty"`
+	Quote           *TextQuote            `json:"quote,omitempty"`
+	ViaBot          *User                 `json:"via_bot,omitempty"`
+	Text            string                `json:"text,omitempty"`
+	Entities        []MessageEntity       `json:"entities,omitempty"`
+	NewChatMembers  []*User               `json:"new_chat_members,omitempty"`
+	LeftChatMember  *User                 `json:"left_chat_member,omitempty"`
+	ReplyMarkup     *InlineKeyboardMarkup `json:"reply_markup,omitempty"`
 
 	// Files and other content.
 	MediaGroupID    string          `json:"media_group_id,omitempty"`

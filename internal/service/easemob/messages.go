@@ -247,7 +247,7 @@ func (m *outgoingMessage) toGroup(group string) (string, error) {
 		return "", err
 	}
 	if m.from != entity.AdminID {
-		if sent, err := m.send(m.from, id); reasonOf(err) != "conversation_not_found" {
+		if sent, err := m.send(m.from, id); reasonOf(err) != "conversation_not_found" && reasonOf(err) != "thread_not_found" {
 			return sent, err
 		}
 	}

@@ -33,6 +33,8 @@ type response struct {
 	Count    *int   `json:"count,omitempty"`
 	Total    *int   `json:"total,omitempty"`
 	Cursor   string `json:"cursor,omitempty"`
+
+	Properties object `json:"properties,omitzero"` // has the cursor of a list of threads
 }
 
 type envelope struct {

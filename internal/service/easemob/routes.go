@@ -23,7 +23,9 @@ type route struct {
 }
 
 func allRoutes() []route {
-	return slices.Concat(tokenRoutes(), userRoutes(), contactRoutes(), attributeRoutes(), messageRoutes(), groupRoutes(), roomRoutes(), callbackRoutes())
+	return slices.Concat(
+		tokenRoutes(), userRoutes(), contactRoutes(), attributeRoutes(), messageRoutes(), groupRoutes(), threadRoutes(), roomRoutes(), callbackRoutes(),
+	)
 }
 
 // Endpoints returns the supported endpoints, such as "GET users/{user}".

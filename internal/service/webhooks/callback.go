@@ -87,8 +87,8 @@ func (w *Worker) newCallbackBody(ctx context.Context, t entity.Tenant, m *pb.Cal
 		b.MessageID = payload.ProvisionalID(m.ConversationId)
 	}
 	if m.Type != pb.Conversation_DIRECT {
-		b.GroupID = strconv.FormatUint(m.ConversationId, 10)
-		b.To = b.GroupID
+		b.GroupID = strconv.FormatUint(cmp.Or(m.ParentId, m.ConversationId), 10)
+		b.To = strconv.FormatUint(m.ConversationId, 10) // A thread's ID, or the same as GroupID.
 	}
 	if m.RevokedSeq != 0 {
 		b.ChatType = "recall"

@@ -797,8 +797,8 @@ var CommentsList = Method[ListCommentsRequest, ListCommentsResponse]{MethodInfo{
 // `thread_not_found` if the caller cannot read the message, or if the message cannot have a thread.
 var ThreadsOpen = Method[GetThreadRequest, GetThreadResponse]{MethodInfo{Name: "Threads.Open"}}
 
-// ThreadsList returns a page of a group's or channel's threads, newest root first. It omits threads that have never had
-// a reply.
+// ThreadsList returns a page of a group's or channel's threads, newest root first. It omits threads that have neither
+// a reply nor a name.
 var ThreadsList = Method[ListThreadsRequest, ListThreadsResponse]{MethodInfo{Name: "Threads.List", Query: true}}
 
 // ThreadsSetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read.
@@ -806,6 +806,21 @@ var ThreadsSetFollowing = Method[FollowThreadRequest, ThreadResponse]{MethodInfo
 
 // ThreadsMarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward.
 var ThreadsMarkRead = Method[MarkThreadReadRequest, ThreadResponse]{MethodInfo{Name: "Threads.MarkRead"}}
+
+// ThreadsDescribe returns a thread, its chat and a page of its followers, for an app's backend.
+//
+// HTTP only. Requires a server key.
+var ThreadsDescribe = Method[DescribeThreadRequest, DescribeThreadResponse]{MethodInfo{Name: "Threads.Describe", HTTPOnly: true, Query: true, ServerKey: true}}
+
+// ThreadsSetName lets an app's backend name a thread. A named thread is listed even without replies.
+//
+// HTTP only. Requires a server key.
+var ThreadsSetName = Method[SetThreadNameRequest, ThreadResponse]{MethodInfo{Name: "Threads.SetName", HTTPOnly: true, ServerKey: true}}
+
+// ThreadsClear lets an app's backend delete a thread's replies, name and followers. The root stays.
+//
+// HTTP only. Requires a server key.
+var ThreadsClear = Method[ClearThreadRequest, ClearThreadResponse]{MethodInfo{Name: "Threads.Clear", HTTPOnly: true, ServerKey: true}}
 
 // NoticesList returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`.
 var NoticesList = Method[ActivityRequest, ActivityResponse]{MethodInfo{Name: "Notices.List", Query: true}}
@@ -2645,10 +2660,13 @@ var methods = []*MethodInfo{
 	&StickersUpdatePack.MethodInfo,
 	&TermsAccept.MethodInfo,
 	&TermsGet.MethodInfo,
+	&ThreadsClear.MethodInfo,
+	&ThreadsDescribe.MethodInfo,
 	&ThreadsList.MethodInfo,
 	&ThreadsMarkRead.MethodInfo,
 	&ThreadsOpen.MethodInfo,
 	&ThreadsSetFollowing.MethodInfo,
+	&ThreadsSetName.MethodInfo,
 	&TimersAutoDelete.MethodInfo,
 	&TimersCancelScheduled.MethodInfo,
 	&TimersChangeScheduled.MethodInfo,

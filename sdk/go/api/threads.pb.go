@@ -92,8 +92,14 @@ type ThreadItem struct {
 	Unread uint32 `protobuf:"varint,6,opt,name=unread,proto3" json:"unread,omitempty"`
 	// The seq in the thread of the last reply that the caller has read.
 	Read uint64 `protobuf:"varint,7,opt,name=read,proto3" json:"read,omitempty"`
-	// An excerpt of the root. Only List sets it.
-	Root          *Quote `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`
+	// An excerpt of the root. Only List sets it, and not for the tenant.
+	Root *Quote `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`
+	// Empty unless an app's backend has set it.
+	Name string `protobuf:"bytes,9,opt,name=name,proto3" json:"name,omitempty"`
+	// The user that the app's backend has named as the creator, if any.
+	OwnerId string `protobuf:"bytes,10,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`
+	// Unix milliseconds. Set only for a named thread.
+	CreatedAt     int64 `protobuf:"varint,11,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,6 +188,27 @@ func (x *ThreadItem) GetRoot() *Quote {
 		return x.Root
 	}
 	return nil
+}
+
+func (x *ThreadItem) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ThreadItem) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
+func (x *ThreadItem) GetCreatedAt() int64 {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return 0
 }
 
 type GetThreadRequest struct {
@@ -609,6 +636,299 @@ func (x *ThreadResponse) GetThread() *ThreadItem {
 	return nil
 }
 
+type DescribeThreadRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The thread's ID.
+	ConversationId uint64 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	// The cursor from the previous response. Omit it for the first page.
+	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// The number of followers per page.
+	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeThreadRequest) Reset() {
+	*x = DescribeThreadRequest{}
+	mi := &file_kith_api_v1_threads_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeThreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeThreadRequest) ProtoMessage() {}
+
+func (x *DescribeThreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_threads_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeThreadRequest.ProtoReflect.Descriptor instead.
+func (*DescribeThreadRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DescribeThreadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *DescribeThreadRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *DescribeThreadRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type DescribeThreadResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Thread *ThreadItem            `protobuf:"bytes,1,opt,name=thread,proto3" json:"thread,omitempty"`
+	// The ID of the group or channel.
+	ParentId    uint64   `protobuf:"varint,2,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`
+	FollowerIds []string `protobuf:"bytes,3,rep,name=follower_ids,json=followerIds,proto3" json:"follower_ids,omitempty"`
+	// Empty on the last page.
+	Cursor        string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeThreadResponse) Reset() {
+	*x = DescribeThreadResponse{}
+	mi := &file_kith_api_v1_threads_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeThreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeThreadResponse) ProtoMessage() {}
+
+func (x *DescribeThreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_threads_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeThreadResponse.ProtoReflect.Descriptor instead.
+func (*DescribeThreadResponse) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *DescribeThreadResponse) GetThread() *ThreadItem {
+	if x != nil {
+		return x.Thread
+	}
+	return nil
+}
+
+func (x *DescribeThreadResponse) GetParentId() uint64 {
+	if x != nil {
+		return x.ParentId
+	}
+	return 0
+}
+
+func (x *DescribeThreadResponse) GetFollowerIds() []string {
+	if x != nil {
+		return x.FollowerIds
+	}
+	return nil
+}
+
+func (x *DescribeThreadResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type SetThreadNameRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The thread's ID.
+	ConversationId uint64 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// 1 to 64 characters.
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// Optional. A follower to record as the creator. It grants no rights.
+	OwnerId       string `protobuf:"bytes,4,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetThreadNameRequest) Reset() {
+	*x = SetThreadNameRequest{}
+	mi := &file_kith_api_v1_threads_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetThreadNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetThreadNameRequest) ProtoMessage() {}
+
+func (x *SetThreadNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_threads_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetThreadNameRequest.ProtoReflect.Descriptor instead.
+func (*SetThreadNameRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SetThreadNameRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SetThreadNameRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SetThreadNameRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetThreadNameRequest) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
+type ClearThreadRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The thread's ID.
+	ConversationId uint64 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ClearThreadRequest) Reset() {
+	*x = ClearThreadRequest{}
+	mi := &file_kith_api_v1_threads_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearThreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearThreadRequest) ProtoMessage() {}
+
+func (x *ClearThreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_threads_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearThreadRequest.ProtoReflect.Descriptor instead.
+func (*ClearThreadRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ClearThreadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ClearThreadRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+type ClearThreadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearThreadResponse) Reset() {
+	*x = ClearThreadResponse{}
+	mi := &file_kith_api_v1_threads_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearThreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearThreadResponse) ProtoMessage() {}
+
+func (x *ClearThreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_threads_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearThreadResponse.ProtoReflect.Descriptor instead.
+func (*ClearThreadResponse) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{12}
+}
+
 // ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
 // changed, at most four times per second. It has no fields if some members cannot read the root. Refetch the
 // visible threads then, and after a reconnect.
@@ -625,7 +945,7 @@ type ThreadChanged struct {
 
 func (x *ThreadChanged) Reset() {
 	*x = ThreadChanged{}
-	mi := &file_kith_api_v1_threads_proto_msgTypes[8]
+	mi := &file_kith_api_v1_threads_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +957,7 @@ func (x *ThreadChanged) String() string {
 func (*ThreadChanged) ProtoMessage() {}
 
 func (x *ThreadChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_threads_proto_msgTypes[8]
+	mi := &file_kith_api_v1_threads_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +970,7 @@ func (x *ThreadChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadChanged.ProtoReflect.Descriptor instead.
 func (*ThreadChanged) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{8}
+	return file_kith_api_v1_threads_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ThreadChanged) GetSeq() uint64 {
@@ -678,7 +998,7 @@ var File_kith_api_v1_threads_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_threads_proto_rawDesc = "" +
 	"\n" +
-	"\x19kith/api/v1/threads.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\x1a\x1ekith/api/v1/conversation.proto\x1a\x18kith/api/v1/quotes.proto\"\xcf\x02\n" +
+	"\x19kith/api/v1/threads.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\x1a\x1ekith/api/v1/conversation.proto\x1a\x18kith/api/v1/quotes.proto\"\x9d\x03\n" +
 	"\n" +
 	"ThreadItem\x12\x1b\n" +
 	"\tthread_id\x18\x01 \x01(\x04R\bthreadId\x12\x10\n" +
@@ -688,7 +1008,12 @@ const file_kith_api_v1_threads_proto_rawDesc = "" +
 	"\tfollowing\x18\x05 \x01(\x0e2!.kith.api.v1.ThreadItem.FollowingR\tfollowing\x12\x16\n" +
 	"\x06unread\x18\x06 \x01(\rR\x06unread\x12\x12\n" +
 	"\x04read\x18\a \x01(\x04R\x04read\x12&\n" +
-	"\x04root\x18\b \x01(\v2\x12.kith.api.v1.QuoteR\x04root\"?\n" +
+	"\x04root\x18\b \x01(\v2\x12.kith.api.v1.QuoteR\x04root\x12\x12\n" +
+	"\x04name\x18\t \x01(\tR\x04name\x12\x19\n" +
+	"\bowner_id\x18\n" +
+	" \x01(\tR\aownerId\x12\x1d\n" +
+	"\n" +
+	"created_at\x18\v \x01(\x03R\tcreatedAt\"?\n" +
 	"\tFollowing\x12\x19\n" +
 	"\x15FOLLOWING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFOLLOWED\x10\x01\x12\t\n" +
@@ -722,16 +1047,39 @@ const file_kith_api_v1_threads_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
 	"\athrough\x18\x04 \x01(\x04R\athrough\"A\n" +
 	"\x0eThreadResponse\x12/\n" +
-	"\x06thread\x18\x01 \x01(\v2\x17.kith.api.v1.ThreadItemR\x06thread\"_\n" +
+	"\x06thread\x18\x01 \x01(\v2\x17.kith.api.v1.ThreadItemR\x06thread\"n\n" +
+	"\x15DescribeThreadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\xa1\x01\n" +
+	"\x16DescribeThreadResponse\x12/\n" +
+	"\x06thread\x18\x01 \x01(\v2\x17.kith.api.v1.ThreadItemR\x06thread\x12\x1b\n" +
+	"\tparent_id\x18\x02 \x01(\x04R\bparentId\x12!\n" +
+	"\ffollower_ids\x18\x03 \x03(\tR\vfollowerIds\x12\x16\n" +
+	"\x06cursor\x18\x04 \x01(\tR\x06cursor\"\x8d\x01\n" +
+	"\x14SetThreadNameRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x19\n" +
+	"\bowner_id\x18\x04 \x01(\tR\aownerId\"\\\n" +
+	"\x12ClearThreadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\"\x15\n" +
+	"\x13ClearThreadResponse\"_\n" +
 	"\rThreadChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
 	"\areplies\x18\x02 \x01(\rR\areplies\x12\"\n" +
-	"\rlast_reply_at\x18\x03 \x01(\x03R\vlastReplyAt2\xbc\x02\n" +
+	"\rlast_reply_at\x18\x03 \x01(\x03R\vlastReplyAt2\xad\x04\n" +
 	"\aThreads\x12E\n" +
 	"\x04Open\x12\x1d.kith.api.v1.GetThreadRequest\x1a\x1e.kith.api.v1.GetThreadResponse\x12N\n" +
 	"\x04List\x12\x1f.kith.api.v1.ListThreadsRequest\x1a .kith.api.v1.ListThreadsResponse\"\x03\x90\x02\x01\x12M\n" +
 	"\fSetFollowing\x12 .kith.api.v1.FollowThreadRequest\x1a\x1b.kith.api.v1.ThreadResponse\x12K\n" +
-	"\bMarkRead\x12\".kith.api.v1.MarkThreadReadRequest\x1a\x1b.kith.api.v1.ThreadResponseB=\n" +
+	"\bMarkRead\x12\".kith.api.v1.MarkThreadReadRequest\x1a\x1b.kith.api.v1.ThreadResponse\x12X\n" +
+	"\bDescribe\x12\".kith.api.v1.DescribeThreadRequest\x1a#.kith.api.v1.DescribeThreadResponse\"\x03\x90\x02\x01\x12I\n" +
+	"\aSetName\x12!.kith.api.v1.SetThreadNameRequest\x1a\x1b.kith.api.v1.ThreadResponse\x12J\n" +
+	"\x05Clear\x12\x1f.kith.api.v1.ClearThreadRequest\x1a .kith.api.v1.ClearThreadResponseB=\n" +
 	"\vkith.api.v1B\fThreadsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
@@ -747,44 +1095,56 @@ func file_kith_api_v1_threads_proto_rawDescGZIP() []byte {
 }
 
 var file_kith_api_v1_threads_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_kith_api_v1_threads_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_kith_api_v1_threads_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_kith_api_v1_threads_proto_goTypes = []any{
-	(ThreadItem_Following)(0),     // 0: kith.api.v1.ThreadItem.Following
-	(*ThreadItem)(nil),            // 1: kith.api.v1.ThreadItem
-	(*GetThreadRequest)(nil),      // 2: kith.api.v1.GetThreadRequest
-	(*GetThreadResponse)(nil),     // 3: kith.api.v1.GetThreadResponse
-	(*ListThreadsRequest)(nil),    // 4: kith.api.v1.ListThreadsRequest
-	(*ListThreadsResponse)(nil),   // 5: kith.api.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),   // 6: kith.api.v1.FollowThreadRequest
-	(*MarkThreadReadRequest)(nil), // 7: kith.api.v1.MarkThreadReadRequest
-	(*ThreadResponse)(nil),        // 8: kith.api.v1.ThreadResponse
-	(*ThreadChanged)(nil),         // 9: kith.api.v1.ThreadChanged
-	(*Quote)(nil),                 // 10: kith.api.v1.Quote
-	(Right_Kind)(0),               // 11: kith.api.v1.Right.Kind
-	(*ErrorInfo)(nil),             // 12: kith.api.v1.ErrorInfo
+	(ThreadItem_Following)(0),      // 0: kith.api.v1.ThreadItem.Following
+	(*ThreadItem)(nil),             // 1: kith.api.v1.ThreadItem
+	(*GetThreadRequest)(nil),       // 2: kith.api.v1.GetThreadRequest
+	(*GetThreadResponse)(nil),      // 3: kith.api.v1.GetThreadResponse
+	(*ListThreadsRequest)(nil),     // 4: kith.api.v1.ListThreadsRequest
+	(*ListThreadsResponse)(nil),    // 5: kith.api.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),    // 6: kith.api.v1.FollowThreadRequest
+	(*MarkThreadReadRequest)(nil),  // 7: kith.api.v1.MarkThreadReadRequest
+	(*ThreadResponse)(nil),         // 8: kith.api.v1.ThreadResponse
+	(*DescribeThreadRequest)(nil),  // 9: kith.api.v1.DescribeThreadRequest
+	(*DescribeThreadResponse)(nil), // 10: kith.api.v1.DescribeThreadResponse
+	(*SetThreadNameRequest)(nil),   // 11: kith.api.v1.SetThreadNameRequest
+	(*ClearThreadRequest)(nil),     // 12: kith.api.v1.ClearThreadRequest
+	(*ClearThreadResponse)(nil),    // 13: kith.api.v1.ClearThreadResponse
+	(*ThreadChanged)(nil),          // 14: kith.api.v1.ThreadChanged
+	(*Quote)(nil),                  // 15: kith.api.v1.Quote
+	(Right_Kind)(0),                // 16: kith.api.v1.Right.Kind
+	(*ErrorInfo)(nil),              // 17: kith.api.v1.ErrorInfo
 }
 var file_kith_api_v1_threads_proto_depIdxs = []int32{
 	0,  // 0: kith.api.v1.ThreadItem.following:type_name -> kith.api.v1.ThreadItem.Following
-	10, // 1: kith.api.v1.ThreadItem.root:type_name -> kith.api.v1.Quote
+	15, // 1: kith.api.v1.ThreadItem.root:type_name -> kith.api.v1.Quote
 	1,  // 2: kith.api.v1.GetThreadResponse.thread:type_name -> kith.api.v1.ThreadItem
-	11, // 3: kith.api.v1.GetThreadResponse.rights:type_name -> kith.api.v1.Right.Kind
-	12, // 4: kith.api.v1.GetThreadResponse.send_error:type_name -> kith.api.v1.ErrorInfo
+	16, // 3: kith.api.v1.GetThreadResponse.rights:type_name -> kith.api.v1.Right.Kind
+	17, // 4: kith.api.v1.GetThreadResponse.send_error:type_name -> kith.api.v1.ErrorInfo
 	1,  // 5: kith.api.v1.ListThreadsResponse.threads:type_name -> kith.api.v1.ThreadItem
 	0,  // 6: kith.api.v1.FollowThreadRequest.following:type_name -> kith.api.v1.ThreadItem.Following
 	1,  // 7: kith.api.v1.ThreadResponse.thread:type_name -> kith.api.v1.ThreadItem
-	2,  // 8: kith.api.v1.Threads.Open:input_type -> kith.api.v1.GetThreadRequest
-	4,  // 9: kith.api.v1.Threads.List:input_type -> kith.api.v1.ListThreadsRequest
-	6,  // 10: kith.api.v1.Threads.SetFollowing:input_type -> kith.api.v1.FollowThreadRequest
-	7,  // 11: kith.api.v1.Threads.MarkRead:input_type -> kith.api.v1.MarkThreadReadRequest
-	3,  // 12: kith.api.v1.Threads.Open:output_type -> kith.api.v1.GetThreadResponse
-	5,  // 13: kith.api.v1.Threads.List:output_type -> kith.api.v1.ListThreadsResponse
-	8,  // 14: kith.api.v1.Threads.SetFollowing:output_type -> kith.api.v1.ThreadResponse
-	8,  // 15: kith.api.v1.Threads.MarkRead:output_type -> kith.api.v1.ThreadResponse
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	1,  // 8: kith.api.v1.DescribeThreadResponse.thread:type_name -> kith.api.v1.ThreadItem
+	2,  // 9: kith.api.v1.Threads.Open:input_type -> kith.api.v1.GetThreadRequest
+	4,  // 10: kith.api.v1.Threads.List:input_type -> kith.api.v1.ListThreadsRequest
+	6,  // 11: kith.api.v1.Threads.SetFollowing:input_type -> kith.api.v1.FollowThreadRequest
+	7,  // 12: kith.api.v1.Threads.MarkRead:input_type -> kith.api.v1.MarkThreadReadRequest
+	9,  // 13: kith.api.v1.Threads.Describe:input_type -> kith.api.v1.DescribeThreadRequest
+	11, // 14: kith.api.v1.Threads.SetName:input_type -> kith.api.v1.SetThreadNameRequest
+	12, // 15: kith.api.v1.Threads.Clear:input_type -> kith.api.v1.ClearThreadRequest
+	3,  // 16: kith.api.v1.Threads.Open:output_type -> kith.api.v1.GetThreadResponse
+	5,  // 17: kith.api.v1.Threads.List:output_type -> kith.api.v1.ListThreadsResponse
+	8,  // 18: kith.api.v1.Threads.SetFollowing:output_type -> kith.api.v1.ThreadResponse
+	8,  // 19: kith.api.v1.Threads.MarkRead:output_type -> kith.api.v1.ThreadResponse
+	10, // 20: kith.api.v1.Threads.Describe:output_type -> kith.api.v1.DescribeThreadResponse
+	8,  // 21: kith.api.v1.Threads.SetName:output_type -> kith.api.v1.ThreadResponse
+	13, // 22: kith.api.v1.Threads.Clear:output_type -> kith.api.v1.ClearThreadResponse
+	16, // [16:23] is the sub-list for method output_type
+	9,  // [9:16] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_threads_proto_init() }
@@ -801,7 +1161,7 @@ func file_kith_api_v1_threads_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_threads_proto_rawDesc), len(file_kith_api_v1_threads_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   9,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

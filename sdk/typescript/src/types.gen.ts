@@ -820,14 +820,20 @@ export interface Methods {
    */
   'Threads.Open': [GetThreadRequest, GetThreadResponse];
   /**
-   * List returns a page of a group's or channel's threads, newest root first. It omits threads that have never had
-   * a reply.
+   * List returns a page of a group's or channel's threads, newest root first. It omits threads that have neither
+   * a reply nor a name.
    */
   'Threads.List': [ListThreadsRequest, ListThreadsResponse];
   /** SetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read. */
   'Threads.SetFollowing': [FollowThreadRequest, ThreadResponse];
   /** MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. */
   'Threads.MarkRead': [MarkThreadReadRequest, ThreadResponse];
+  /** Describe returns a thread, its chat and a page of its followers, for an app's backend. */
+  'Threads.Describe': [DescribeThreadRequest, DescribeThreadResponse];
+  /** SetName lets an app's backend name a thread. A named thread is listed even without replies. */
+  'Threads.SetName': [SetThreadNameRequest, ThreadResponse];
+  /** Clear lets an app's backend delete a thread's replies, name and followers. The root stays. */
+  'Threads.Clear': [ClearThreadRequest, ClearThreadResponse];
   /** List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
   'Notices.List': [ActivityRequest, ActivityResponse];
   /** MarkSeen marks the caller's notices as read. */
@@ -2302,6 +2308,7 @@ export type Query =
   | 'Browsing.List'
   | 'Comments.List'
   | 'Threads.List'
+  | 'Threads.Describe'
   | 'Notices.List'
   | 'Notices.ListPeople'
   | 'Meetups.Get'
@@ -7516,8 +7523,14 @@ export interface ThreadItem {
   unread?: number;
   /** The seq in the thread of the last reply that the caller has read. */
   read?: number;
-  /** An excerpt of the root. Only List sets it. */
+  /** An excerpt of the root. Only List sets it, and not for the tenant. */
   root?: Quote;
+  /** Empty unless an app's backend has set it. */
+  name?: string;
+  /** The user that the app's backend has named as the creator, if any. */
+  owner_id?: string;
+  /** Unix milliseconds. Set only for a named thread. */
+  created_at?: number;
 }
 
 export interface GetThreadRequest {
@@ -7573,6 +7586,42 @@ export interface MarkThreadReadRequest {
 export interface ThreadResponse {
   thread?: ThreadItem;
 }
+
+export interface DescribeThreadRequest {
+  /** The thread's ID. */
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The number of followers per page. */
+  limit?: number;
+}
+
+export interface DescribeThreadResponse {
+  thread?: ThreadItem;
+  /** The ID of the group or channel. */
+  parent_id?: number;
+  follower_ids?: string[];
+  /** Empty on the last page. */
+  cursor?: string;
+}
+
+export interface SetThreadNameRequest {
+  /** The thread's ID. */
+  conversation_id: number;
+  request_id?: string;
+  /** 1 to 64 characters. */
+  name?: string;
+  /** Optional. A follower to record as the creator. It grants no rights. */
+  owner_id?: string;
+}
+
+export interface ClearThreadRequest {
+  /** The thread's ID. */
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type ClearThreadResponse = Record<string, never>;
 
 /**
  * ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have

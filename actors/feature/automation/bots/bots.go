@@ -43,6 +43,8 @@ var Feature = entity.Feature{Name: "bots", Parts: []entity.Part{
 	entity.Query(readBatch),
 	entity.Query(readChat),
 	entity.Query(readUser),
+	entity.Command(numberReplyBlock),
+	entity.Query(findReplyBlock),
 	entity.Query(disclosed),
 }}
 

@@ -16,7 +16,11 @@ const (
 )
 
 func press(tx *entity.Tx, req *pb.PressButtonRequest) (*pb.PressButtonResponse, error) {
-	if _, err := conversation.RequireMember(tx); err != nil {
+	var thread *pb.PostAccessResponse
+	if conversation.IsChatThread(tx) {
+		thread = conversation.ParentPostAccess(tx, tx.Caller().User)
+	}
+	if _, err := conversation.RequireMember(tx); err != nil && !thread.GetReads() {
 		return nil, err
 	}
 	_, sent, err := conversation.Message(tx, req.Seq)
@@ -27,7 +31,7 @@ func press(tx *entity.Tx, req *pb.PressButtonRequest) (*pb.PressButtonResponse, 
 		return nil, errButtonNotFound
 	}
 	bot := tx.Person(sent.Markup.BotId)
-	if _, isMember := conversation.Member(tx, bot.User); !isMember && sent.ViaBot == "" {
+	if _, isMember := conversation.Member(tx, bot.User); !isMember && conversation.ThreadBot(thread, bot.User) == nil && sent.ViaBot == "" {
 		return nil, user.ErrBotNotFound
 	}
 	if _, err := entity.Ask[*pb.GetBotResponse](tx, &pb.GetBotRequest{BotId: bot.User}); err != nil {

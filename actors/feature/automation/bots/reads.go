@@ -67,10 +67,18 @@ func readChat(v *entity.View, req *pb.BotReadChatRequest) (*pb.BotChat, error) {
 	}
 	info := conversation.Of(v)
 	chat := &pb.BotChat{ConversationId: req.ConversationId, Type: info.Type, Role: me.Role}
+	if me.Role == pb.Role_ROLE_UNSPECIFIED && conversation.IsThread(v) {
+		return nil, conversation.ErrNotFound
+	}
 	if me.Role == pb.Role_ROLE_UNSPECIFIED {
 		return chat, nil
 	}
 	chat.Title, chat.Username = info.Name, info.Username
+	if conversation.IsChatThread(v) {
+		if err := describeThread(v, chat); err != nil {
+			return nil, err
+		}
+	}
 	if info.Type == pb.Conversation_DIRECT {
 		peer := conversation.Peer(v, me)
 		if !conversation.HasStartedBot(v, peer) {

@@ -3,8 +3,8 @@
 // conversation/threads.go controls access.
 //
 // comments.go opens and closes threads, lists.go maintains the two-level sorted lists, signals.go
-// sends live updates, and notices.go notifies authors and mentioned users. threads.go and followers.go
-// implement the Threads service, for groups and channels.
+// sends live updates, and notices.go notifies authors and mentioned users. threads.go, followers.go and
+// backend.go implement the Threads service, for groups and channels.
 package comments
 
 import (
@@ -52,6 +52,9 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(setFollowing),
 	entity.Command(markRead),
 	entity.Command(notifyPage),
+	entity.Query(describeThread),
+	entity.Command(nameThread),
+	entity.Command(clearThread),
 }}
 
 var maxCommentUTF16 = policy.NewInt("max_comment_utf16", 1000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,

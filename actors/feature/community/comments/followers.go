@@ -81,6 +81,9 @@ func resetNotice(tx *entity.Tx, m *pb.Member) {
 
 // follow makes a user follow the thread from its latest reply, which stays unread. It keeps an existing mute.
 func follow(tx *entity.Tx, userID string) *pb.Member {
+	if entity.IsAutomated(userID) {
+		return nil
+	}
 	m, err := conversation.AddParticipant(tx, userID)
 	if err != nil { // A colliding user number must not fail another user's reply.
 		return nil

@@ -76,7 +76,8 @@ func directNotices(tx *entity.Tx, sent *pb.MessageSent) (notices []*pb.NotifyOfP
 
 // addNotice appends a notice of the new comment, unless the user wrote it or already has one.
 func addNotice(tx *entity.Tx, notices []*pb.NotifyOfPostRequest, userID string, why pb.PostNotice_Why) []*pb.NotifyOfPostRequest {
-	if userID == "" || userID == tx.Caller().User || slices.ContainsFunc(notices, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == userID }) {
+	if userID == "" || entity.IsAutomated(userID) || userID == tx.Caller().User ||
+		slices.ContainsFunc(notices, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == userID }) {
 		return notices
 	}
 	return append(notices, newNotice(tx, userID, why, tx.Head().Message))

@@ -42,8 +42,15 @@ func requireChatThread(tx *entity.Tx, chat, root uint64) (*pb.PostAccessResponse
 // threadItem returns the thread as the caller sees it. It does not check access.
 func threadItem(v *entity.View) *pb.ThreadItem {
 	thread, _ := threads.Get(v)
+	info := conversation.Of(v)
 	item := &pb.ThreadItem{
-		ThreadId: v.Self().ID, Seq: conversation.Of(v).GetPost(), Replies: thread.GetTotal(), LastReplyAt: thread.GetLastReplyAt(),
+		ThreadId: v.Self().ID, Seq: info.GetPost(), LastReplyAt: thread.GetLastReplyAt(), Name: info.GetName(), CreatedAt: info.GetCreatedAt(),
+	}
+	if thread.GetOwner() != 0 {
+		item.OwnerId = conversation.Name(v, thread.Owner)
+	}
+	if thread.GetTotal() > 0 && conversation.MessageAt(v, v.Head().Seq).Seq != 0 { // The total lags after an expiry.
+		item.Replies = thread.Total
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
 	if me == nil {
@@ -96,11 +103,14 @@ func listThreads(v *entity.View, req *pb.ListThreadsRequest) (*pb.ListThreadsRes
 		}
 	}
 	for i, answer := range entity.AskAll[*pb.ThreadResponse](v, asks) {
-		if answer.Err == nil { // A damaged thread must not hide the others.
-			item := answer.Reply.Thread.CloneVT()
-			item.Root = roots[i]
-			resp.Threads = append(resp.Threads, item)
+		item := answer.Reply.GetThread().CloneVT()
+		if answer.Err != nil || item.Replies == 0 && item.Name == "" { // A damaged thread must not hide the others.
+			continue
 		}
+		if !v.Caller().IsTenant() { // An app's backend reads messages only with Messages.Export.
+			item.Root = roots[i]
+		}
+		resp.Threads = append(resp.Threads, item)
 	}
 	return resp, nil
 }

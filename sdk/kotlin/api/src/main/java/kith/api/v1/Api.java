@@ -980,7 +980,7 @@ public final class Api {
       return new Method<>("Threads.Open", GetThreadRequest.getDefaultInstance(), GetThreadResponse.getDefaultInstance(), 0, 0, 1);
     }
 
-    /** Threads.List returns a page of a group's or channel's threads, newest root first. It omits threads that have never had a reply. */
+    /** Threads.List returns a page of a group's or channel's threads, newest root first. It omits threads that have neither a reply nor a name. */
     public static Method<ListThreadsRequest, ListThreadsResponse> list() {
       return new Method<>("Threads.List", ListThreadsRequest.getDefaultInstance(), ListThreadsResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -993,6 +993,21 @@ public final class Api {
     /** Threads.MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. */
     public static Method<MarkThreadReadRequest, ThreadResponse> markRead() {
       return new Method<>("Threads.MarkRead", MarkThreadReadRequest.getDefaultInstance(), ThreadResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Threads.Describe returns a thread, its chat and a page of its followers, for an app's backend. <p>HTTP only. Requires a server key. */
+    public static Method<DescribeThreadRequest, DescribeThreadResponse> describe() {
+      return new Method<>("Threads.Describe", DescribeThreadRequest.getDefaultInstance(), DescribeThreadResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 1);
+    }
+
+    /** Threads.SetName lets an app's backend name a thread. A named thread is listed even without replies. <p>HTTP only. Requires a server key. */
+    public static Method<SetThreadNameRequest, ThreadResponse> setName() {
+      return new Method<>("Threads.SetName", SetThreadNameRequest.getDefaultInstance(), ThreadResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 2, 1);
+    }
+
+    /** Threads.Clear lets an app's backend delete a thread's replies, name and followers. The root stays. <p>HTTP only. Requires a server key. */
+    public static Method<ClearThreadRequest, ClearThreadResponse> clear() {
+      return new Method<>("Threads.Clear", ClearThreadRequest.getDefaultInstance(), ClearThreadResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 2, 1);
     }
   }
 

@@ -1,0 +1,84 @@
+package comments
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// maxThreadNameChars is Easemob's limit.
+const maxThreadNameChars = 64
+
+// requireForTenant returns an error unless the conversation is a chat thread whose root still exists.
+func requireForTenant(v entity.Viewer) error {
+	if !conversation.IsChatThread(v) || conversation.Of(v).DissolvedAt != 0 || !v.Caller().IsTenant() {
+		return conversation.ErrThreadNotFound
+	}
+	return nil
+}
+
+// describeThread implements Threads.Describe.
+func describeThread(v *entity.View, req *pb.DescribeThreadRequest) (*pb.DescribeThreadResponse, error) {
+	if err := requireForTenant(v); err != nil {
+		return nil, err
+	}
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.DescribeThreadResponse{Thread: threadItem(v), ParentId: conversation.Of(v).ParentId}
+	for key := range followers.ScanAfter(v, nil, pb.ThreadFollowerKey{Member: uint32(after)}) {
+		if len(resp.FollowerIds) == limit {
+			resp.Cursor = entity.Cursor(after)
+			break
+		}
+		resp.FollowerIds = append(resp.FollowerIds, conversation.Name(v, key.Member))
+		after = uint64(key.Member)
+	}
+	return resp, nil
+}
+
+// nameThread implements Threads.SetName.
+func nameThread(tx *entity.Tx, req *pb.SetThreadNameRequest) (*pb.ThreadResponse, error) {
+	if err := requireForTenant(tx); err != nil {
+		return nil, err
+	}
+	if req.Name == "" {
+		return nil, entity.ErrFieldRequired.With("name")
+	}
+	if err := conversation.ValidateTextField("name", req.Name, maxThreadNameChars); err != nil {
+		return nil, err
+	}
+	if owner, _ := conversation.Member(tx, req.OwnerId); owner != nil {
+		thread := threads.Edit(tx)
+		thread.Owner = owner.Number
+		threads.Put(tx, thread)
+	}
+	info := conversation.Info.Edit(tx)
+	if info.Name == "" {
+		info.CreatedAt = tx.Now().UnixMilli()
+	}
+	info.Name = req.Name
+	conversation.Info.Put(tx, info)
+	tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.ThreadStartedRequest{Seq: info.Post, Commented: true})
+	return &pb.ThreadResponse{Thread: threadItem(&tx.View)}, nil
+}
+
+// clearThread implements Threads.Clear.
+func clearThread(tx *entity.Tx, _ *pb.ClearThreadRequest) (*pb.ClearThreadResponse, error) {
+	if err := requireForTenant(tx); err != nil {
+		return nil, err
+	}
+	conversation.Expire(tx, 1, tx.Head().Seq)
+	followers.DeleteAll(tx, nil)
+	noticesDue.DeleteAll(tx, nil)
+	thread := threads.Edit(tx)
+	thread.Owner = 0
+	thread.RootFollowed = false
+	threads.Put(tx, thread)
+	info := conversation.Info.Edit(tx)
+	info.Name = ""
+	info.CreatedAt = 0
+	conversation.Info.Put(tx, info)
+	return &pb.ClearThreadResponse{}, nil
+}
