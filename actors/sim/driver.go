@@ -98,6 +98,7 @@ func (d *driver) next() *entity.Call {
 		{80, d.planTribe},
 		{50, d.planPosts},
 		{40, d.planComments},
+		{150, d.planThread},
 		{100, d.planTribeAdmin},
 		{15, d.planCaseDecisions},
 		{150, d.planPushRegistration},

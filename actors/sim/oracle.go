@@ -535,7 +535,7 @@ func (o *oracle) checkMessage(t *conversationModel, user string, seq uint64, bod
 func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page entity.Page) string {
 	t := o.conversation(ref)
 	last := o.lastReadable(t, user)
-	if t.posts.post != 0 && len(page.Events) > 0 {
+	if t.posts.post != 0 && t.posts.parent.hasPosts() && len(page.Events) > 0 {
 		return "contains comments, which must only be fetched on demand"
 	}
 	if page.Err != nil {

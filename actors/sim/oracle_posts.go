@@ -99,6 +99,10 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 
 func (o *oracle) recordPostCall(c *entity.Call, reply proto.Message) {
 	forum := func() *postsModel { return &o.conversation(c.To).posts }
+	openThread := func(parent, root uint64) {
+		forum().parent = o.conversation(entity.Conversation(c.To.Tenant, parent))
+		forum().post = root
+	}
 	address := func(seq uint64, readers *pb.Readers) {
 		if t := o.conversation(c.To); readers != nil {
 			t.posts.readers[seq] = readers
@@ -115,8 +119,13 @@ func (o *oracle) recordPostCall(c *entity.Call, reply proto.Message) {
 	case *pb.CreateTribeGroupRequest:
 		forum().parent = o.conversation(entity.Conversation(c.To.Tenant, req.TribeId))
 	case *pb.OpenThreadRequest:
-		forum().parent = o.conversation(entity.Conversation(c.To.Tenant, req.ConversationId))
-		forum().post = req.Seq
+		openThread(req.ConversationId, req.Seq)
+	case *pb.GetThreadRequest:
+		openThread(req.ConversationId, req.Seq)
+	case *pb.FollowThreadRequest:
+		openThread(req.ConversationId, req.Seq)
+	case *pb.MarkThreadReadRequest:
+		openThread(req.ConversationId, req.Seq)
 	case *pb.SendRequest:
 		address(reply.(*pb.SendResponse).Seq, req.Readers)
 	case *pb.CreatePollRequest:
@@ -194,6 +203,8 @@ func (t *conversationModel) withholds(user string, seq uint64) bool {
 		return (t.needsStub(seq) || t.hasPosts() && !t.isMember(user)) && !t.mayReadPost(user, seq)
 	case !t.mayReadThread(user), t.posts.widened[seq] < above.posts.widened[t.posts.post] && user != above.messages[t.posts.post].by:
 		return true
+	case !above.hasPosts() && (!above.channel || above.can(user, pb.Right_DELETE_MESSAGES, above.roles[user] >= pb.Role_ADMIN)):
+		return false // Blocks do not apply in a group, or to a channel's moderators.
 	}
 	o := t.oracle
 	tenant := t.ref.Tenant
@@ -272,7 +283,18 @@ func (t *conversationModel) mayReadComments(user string, seq uint64) bool {
 
 // mayReadThread reports whether a user may read the comments in this thread.
 func (t *conversationModel) mayReadThread(user string) bool {
-	return t.dissolved == 0 && t.posts.parent.mayReadComments(user, t.posts.post)
+	parent := t.posts.parent
+	if !parent.hasPosts() {
+		return t.dissolved == 0 && parent.mayReadReplies(user, t.posts.post)
+	}
+	return t.dissolved == 0 && parent.mayReadComments(user, t.posts.post)
+}
+
+// mayReadReplies reports whether a user may read the thread of a message in a group or channel. The message must
+// belong to the user's current membership.
+func (t *conversationModel) mayReadReplies(user string, root uint64) bool {
+	in := t.members[user]
+	return t.isMember(user) && t.exists(root) && t.mayRead(user, root) && root >= in[len(in)-1].from
 }
 
 // thread returns the thread of a post, or nil.

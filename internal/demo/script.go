@@ -80,7 +80,7 @@ type Line struct {
 	Options   []Option
 	Reactions []Reaction
 	Formats   []Format
-	Comments  []Line  // posts only
+	Comments  []Line  // the replies in its thread
 	Public    bool    // makes a post visible to everyone
 	Images    []Line  // makes a post an album titled Text; each Photo is a key of scenes
 	Meetup    *Meetup // makes a post a meetup, with Text as its title

@@ -42,7 +42,7 @@ const everybody = "everybody"
 //	    preview: dawn | Title | Text   a preview of the message's link, with a scene as its image
 //	    sticker: yes                   sends the built-in sticker whose emoji is the text
 //	    option: Saturday (ann chen)    a poll option and its voters
-//	    comment: chen Me too!          posts only; see also readPostAction
+//	    comment: chen Me too!          a reply in the thread; for posts, see also readPostAction
 //
 // Messages after an [unread] line are unread for visitors. Messages after a [later] line are sent
 // gradually while a visitor is connected, in scenes separated by blank lines. A user must not send the
@@ -253,8 +253,8 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 		to.Revoke = value == "yes"
 	case "comment":
 		by, text, _ := strings.Cut(value, " ")
-		if c.Kind != "tribe" || text == "" {
-			return nil, l.errorf("a comment needs a post in a tribe, a member and a text")
+		if c.Kind == "direct" || c.Later >= 0 || text == "" {
+			return nil, l.errorf("a comment needs a member and a text, and cannot be in a direct conversation or below [later]")
 		}
 		actors = []string{by}
 		to.Comments = append(to.Comments, Line{By: by, Text: text})

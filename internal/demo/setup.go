@@ -132,6 +132,7 @@ func (t *Town) createChat(ctx context.Context, c *chat) error {
 	case "channel":
 		made := &pb.CreateChannelResponse{}
 		req := &pb.CreateChannelRequest{RequestId: request, Name: c.Name, Description: c.About, Public: true}
+		req.Comments = slices.ContainsFunc(c.Lines, func(l Line) bool { return len(l.Comments) > 0 })
 		err = t.call(ctx, founder, "Channels.Create", req, made)
 		c.id = made.ConversationId
 	default:
@@ -230,8 +231,37 @@ func (t *Town) sendBacklog(ctx context.Context, c *chat, before int) error {
 		if err := t.runActions(ctx, actions...); err != nil {
 			return err
 		}
+		if err := t.sendComments(ctx, c, c.next-1); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// sendComments sends the comments of a line to its thread.
+func (t *Town) sendComments(ctx context.Context, c *chat, line int) error {
+	for _, l := range c.Lines[line].Comments {
+		thread, err := t.openThread(ctx, l.By, c, c.seqs[line])
+		if err != nil {
+			return err
+		}
+		req := &pb.SendRequest{ConversationId: thread, RequestId: rand.Text(), Content: pb.TextContent(l.Text)}
+		if err := t.call(ctx, l.By, "Messages.Send", req, &pb.SendResponse{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *Town) openThread(ctx context.Context, user string, c *chat, seq uint64) (id uint64, err error) {
+	if c.Kind == "tribe" {
+		opened := &pb.OpenThreadResponse{}
+		err = t.call(ctx, user, "Comments.Open", &pb.OpenThreadRequest{ConversationId: c.id, Seq: seq}, opened)
+		return opened.ConversationId, err
+	}
+	opened := &pb.GetThreadResponse{}
+	err = t.call(ctx, user, "Threads.Open", &pb.GetThreadRequest{ConversationId: c.id, Seq: seq}, opened)
+	return opened.GetThread().GetThreadId(), err
 }
 
 // forAYear is the duration of a scripted mute.

@@ -35,7 +35,7 @@ func TestScript_ErrorsHaveFileAndLine(t *testing.T) {
 		{"chats/all.txt", "with: lev ann", "with: lev eve", "chats/all.txt:2: user \"eve\" is not defined"},
 		{"chats/all.txt", "group", "room", "chats/all.txt:1: unknown conversation type \"room\""},
 		{"chats/all.txt", "👋: ann", "wave: ann", "chats/all.txt:5: \"wave\" is neither a message action"},
-		{"chats/all.txt", "👋: ann", "comment: ann Hi!", "chats/all.txt:5: a comment needs a post in a tribe"},
+		{"chats/all.txt", "👋: ann", "comment: ann", "chats/all.txt:5: a comment needs a member and a text"},
 		{"chats/all.txt", "with: lev ann", "with: ann lev", "one group must contain all users"},
 		{"tribes/sea.txt", "dawn", "dusk", "tribes/sea.txt:3: unknown scene"},
 		{"tribes/sea.txt", "Sunday", "Someday", "tribes/sea.txt:6: invalid format \"Someday 07:30 1h\""},

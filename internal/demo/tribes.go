@@ -110,31 +110,10 @@ func (t *Town) createTribe(ctx context.Context, c *chat) error {
 	if err := t.addMembers(ctx, c); err != nil {
 		return err
 	}
-	for i, post := range c.Lines {
-		if err := t.sendBacklog(ctx, c, i+1); err != nil {
-			return err
-		}
-		if err := t.comment(ctx, &pb.OpenThreadRequest{ConversationId: c.id, Seq: c.seqs[i]}, post.Comments); err != nil {
-			return err
-		}
+	if err := t.sendBacklog(ctx, c, len(c.Lines)); err != nil {
+		return err
 	}
 	return t.setUpDialogs(ctx, c)
-}
-
-func (t *Town) comment(ctx context.Context, post *pb.OpenThreadRequest, comments []Line) error {
-	thread := &pb.OpenThreadResponse{}
-	for _, l := range comments {
-		if thread.ConversationId == 0 {
-			if err := t.call(ctx, l.By, "Comments.Open", post, thread); err != nil {
-				return err
-			}
-		}
-		req := &pb.SendRequest{ConversationId: thread.ConversationId, RequestId: rand.Text(), Content: pb.TextContent(l.Text)}
-		if err := t.call(ctx, l.By, "Messages.Send", req, &pb.SendResponse{}); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (t *Town) cover(ctx context.Context, c *chat) error {

@@ -95,6 +95,7 @@ func (s *site) chapters() []chapter {
 		}},
 		{"App guides: messaging", []page{
 			guide("files", "Upload, send and download photos, videos, voice messages and documents."),
+			guide("threads", "Keep the replies to a message together, and let subscribers comment in a channel."),
 			guide("reactions", "React to messages, pin them, and run polls."),
 			guide("previews", "Send link previews and contact cards."),
 			guide("search", "Search messages and users, catch up on unread chats, and set reminders."),

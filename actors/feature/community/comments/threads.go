@@ -69,6 +69,9 @@ func threadItem(v *entity.View) *pb.ThreadItem {
 }
 
 func threadState(v *entity.View, _ *pb.ThreadStateRequest) (*pb.ThreadResponse, error) {
+	if conversation.Of(v).GetType() != pb.Conversation_THREAD {
+		return nil, conversation.ErrThreadNotFound
+	}
 	return &pb.ThreadResponse{Thread: threadItem(v)}, nil
 }
 
