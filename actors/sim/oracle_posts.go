@@ -294,7 +294,10 @@ func (t *conversationModel) mayReadThread(user string) bool {
 // belong to the user's current membership.
 func (t *conversationModel) mayReadReplies(user string, root uint64) bool {
 	in := t.members[user]
-	return t.isMember(user) && t.exists(root) && t.mayRead(user, root) && root >= in[len(in)-1].from
+	if !t.isMember(user) || root < in[len(in)-1].from || t.historyHidden && root <= t.joinedAt[user] {
+		return false
+	}
+	return t.exists(root) && t.mayRead(user, root)
 }
 
 // thread returns the thread of a post, or nil.
