@@ -29,7 +29,7 @@ const chunks = {
   ],
   encryption: ['e2ee/encryption'],
   calls: ['messaging/calls'],
-  groups: ['app/conversation', 'chats/groups', 'chats/public', 'chats/rooms', 'automation/bots'],
+  groups: ['app/conversation', 'messaging/threads', 'chats/groups', 'chats/public', 'chats/rooms', 'automation/bots'],
   settings: [
     'app/settings',
     'users/profiles',

@@ -15,7 +15,7 @@ const screens = {
   billing: ['payments', 'premium', 'sponsored'],
   chats: ['dialogs', 'groups', 'folders', 'public', 'rooms'],
   location: ['live', 'towns', 'nearby', 'map'],
-  messaging: ['calls', 'catchup', 'messages', 'cards', 'search', 'gifs', 'stickers', 'files', 'push'],
+  messaging: ['calls', 'threads', 'catchup', 'messages', 'cards', 'search', 'gifs', 'stickers', 'files', 'push'],
 };
 
 /** The layers, from top to bottom. The paths of one layer may import each other. */

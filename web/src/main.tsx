@@ -43,6 +43,7 @@ import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18
 import { unreadNotices } from './store/tribe-activity.ts';
 import { appName, showUnreadCount } from './store/branding.ts';
 import { hasAskTab, hasTribesTab } from './store/features.ts';
+import { trackActivePane } from './ui/keyboard.ts';
 
 /** True once the server reports that Nearby is disabled. The Nearby route then shows the chat list. */
 const unoffered = computed(() => Boolean(nearby.value) && !nearbyEnabled.value);
@@ -255,11 +256,22 @@ function Chat() {
 function ChatPanel() {
   const at = route.value;
   if (at.at !== 'chat') return null;
+  if (at.thread)
+    return (
+      <Lazy
+        key={`${at.conversation}/${at.thread}`}
+        load={() => import('./messaging/threads/panel.tsx')}
+        name="ThreadPanel"
+        props={{ chat: at.conversation, seq: at.thread, reply: at.reply }}
+      />
+    );
   const dialog = dialogs.value.get(at.conversation);
   if (!dialog || dialog.info?.type === 'TRIBE') return null;
   const key = at.conversation;
   if (at.details)
     return <Lazy key={key} load={() => import('./app/conversation/details.tsx')} name="Details" props={{ dialog }} />;
+  if (at.threads)
+    return <Lazy key={key} load={() => import('./messaging/threads/list.tsx')} name="ThreadList" props={{ dialog }} />;
   if (at.files && dialog.side !== 'ASKED')
     return <Lazy key={key} load={() => import('./messaging/files/shared.tsx')} name="SharedFiles" props={{ dialog }} />;
   return null;
@@ -292,6 +304,7 @@ async function begin() {
 }
 
 ignoreImeKeys();
+trackActivePane();
 listenForLongPress();
 closeSheetOnBack();
 unlockAudio();

@@ -10,6 +10,9 @@ export type Route =
       seq?: number;
       details?: boolean;
       files?: boolean;
+      threads?: boolean; // The list of threads.
+      thread?: number; // The seq of an open thread's root.
+      reply?: number; // A seq in that thread.
       room?: boolean;
       link?: string;
     }
@@ -23,8 +26,10 @@ export type Route =
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
-  const [at, a, b, c] = location.hash.replace(/^#\/?/, '').split('/');
+  const [at, a, b, c, d] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
+  if (at === 'c' && conversation && Number(b) && (c === 'thread' || c === 'comment'))
+    return { at: 'chat', conversation, thread: Number(b), reply: Number(d) || undefined };
   if (at === 'c' && conversation)
     return {
       at: 'chat',
@@ -32,6 +37,7 @@ const read = (): Route => {
       seq: Number(b) || undefined,
       details: b === 'details',
       files: b === 'files',
+      threads: b === 'threads',
       room: b === 'room',
       link: b === 'join' ? c : undefined,
     };
@@ -63,9 +69,18 @@ addEventListener('click', (e) => {
   if ((e.target as Element).closest('a')?.href === location.href) readRoute();
 }); // Links to the current URL fire no hashchange, but must still jump to their message.
 
-export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') =>
-  `#/c/${conversation}${further ? `/${further}` : ''}`;
+/** threadRoots has the chat and the root of each thread that the user has opened, by the thread's ID. */
+export const threadRoots = new Map<number, { chat: number; seq: number }>();
 
+/** toChat returns the URL of a conversation, or of a message or panel in it. The conversation can be an opened thread. */
+export function toChat(conversation: number, further?: number | 'details' | 'files' | 'threads' | 'room'): string {
+  const root = threadRoots.get(conversation);
+  if (root) return toThread(root.chat, root.seq, Number(further));
+  return `#/c/${conversation}${further ? `/${further}` : ''}`;
+}
+/** toThread returns the URL of a message's thread, or of a reply in it. */
+export const toThread = (chat: number, seq: number, reply?: number) =>
+  reply ? toComment(toChat(chat, seq), reply) : `${toChat(chat, seq)}/thread`;
 let lastChat: number | undefined;
 route.subscribe((at) => {
   if (at.at === 'chat') lastChat = at.link ? undefined : at.conversation;

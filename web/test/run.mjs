@@ -36,6 +36,7 @@ import './messaging.test.mjs';
 import './formatting.test.mjs';
 import './update.test.mjs';
 import './drafts.test.mjs';
+import './threads.test.mjs';
 import './data.test.mjs';
 import './bots.test.mjs';
 import './call-screens.test.mjs';

@@ -176,6 +176,7 @@ export function createThreads(core: Core) {
     const chat = isUserEvent ? event.body.conversation_id : event.conversation;
     if (!chat || !chats.has(chat)) return;
     if (event.type === 'ThreadChanged') onThreadChanged(chat, event.body);
+    if (event.type === 'MessageEdited' && of(chat).has(event.body.seq!)) refetch(chat, event.body.seq!); // For the excerpt.
     if (event.type === 'MessageRevoked') update(chat, [], (seq) => seq === event.body.seq);
     if (event.type === 'MessagesHidden') update(chat, [], (seq) => hides(event.body, seq));
     if (event.type === 'MessagesExpired')

@@ -2,8 +2,10 @@
 // picker only in direct response to a click.
 
 import { useSignal } from '@preact/signals';
+import type { RefObject } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
+import { composerField } from '../ui/keyboard.ts';
 
 export function openFilePicker(accept: string, multiple: boolean, take: (files: File[]) => void) {
   const id = 'file-picker';
@@ -33,9 +35,10 @@ export function filesOf(e: ClipboardEvent | DragEvent): File[] | undefined {
 
 /**
  * useFileDrop accepts files pasted or dropped anywhere on the page. It returns true while files are being
- * dragged over the page.
+ * dragged over the page. If there are two composers, only the active one's `field` takes them.
  */
-export function useFileDrop(d: Dialog, takes = true): boolean {
+export function useFileDrop(d: Dialog, takes: boolean, field: RefObject<HTMLElement | null>): boolean {
+  const isActive = () => takes && field.current === composerField();
   const depth = useSignal(0); // A counter, because each nested element fires dragenter and dragleave.
   useEffect(() => {
     const stop = new AbortController();
@@ -60,9 +63,9 @@ export function useFileDrop(d: Dialog, takes = true): boolean {
     for (const type of ['drop', 'paste'] as const)
       on(type, (files) => {
         depth.value = 0;
-        if (files.length && takes) void offer(d, files);
+        if (files.length && isActive()) void offer(d, files);
       });
     return () => stop.abort();
   }, [d.conversation_id, d.info]);
-  return takes && depth.value > 0;
+  return depth.value > 0 && isActive();
 }

@@ -1,10 +1,13 @@
 // Message drafts, synced across devices through the server. Only unacknowledged changes are held locally,
 // so an idle tab never overwrites a newer draft.
 
+import { signal } from '@preact/signals';
 import type { Draft } from '@kith/sdk/types';
 import { perConversation } from './per-conversation.ts';
 import { pending, enqueue } from './outbox.ts';
+import { load, save } from './persist.ts';
 import { updateDialog, dialog } from './state.ts';
+import { threadRoots } from '../route.ts';
 
 /**
  * maxTextLength is the server's limit for message text. Longer drafts are not synced, and are sent as
@@ -17,7 +20,35 @@ export const inlineQueryPattern = /^@(\w+bot) (.*)/is;
 
 const begun = perConversation<Draft | undefined>(undefined);
 const told = (conversation: number): Draft =>
-  pending('Dialogs.SetDraft', conversation).at(-1)?.request ?? dialog(conversation)?.settings?.draft ?? {};
+  pending('Dialogs.SetDraft', conversation).at(-1)?.request ??
+  dialog(conversation)?.settings?.draft ??
+  threadDrafts.value.get(conversation) ??
+  {};
+
+/** A thread's draft stays on this device. It names its root, so that it can be shown when the thread is gone. */
+type ThreadDraft = Draft & { thread: number; chat: number; seq: number };
+
+const threadDrafts = signal<ReadonlyMap<number, ThreadDraft>>(new Map());
+void load<ThreadDraft>('thread-draft:').then((stored) => {
+  threadDrafts.value = new Map(
+    [...stored.values(), ...threadDrafts.value.values()].map((draft) => [draft.thread, draft]),
+  );
+});
+
+/** threadDraft returns the saved draft of a message's thread. Its text is empty once it has been sent. */
+export const threadDraft = (chat: number, seq: number) =>
+  [...threadDrafts.value.values()].find((draft) => draft.chat === chat && draft.seq === seq);
+
+function saveThreadDraft(draft: ThreadDraft) {
+  threadDrafts.value = new Map(threadDrafts.value).set(draft.thread, draft);
+  begun(draft.thread).value = undefined;
+  const isNeeded = draft.text || pending('Messages.Send', draft.thread).length;
+  void save(`thread-draft:${draft.thread}`, isNeeded ? draft : undefined);
+}
+
+export function discardThreadDraft(thread: number) {
+  saveThreadDraft({ ...threadDrafts.value.get(thread)!, text: '', entities: [], reply_seq: undefined });
+}
 
 export const draftIn = (conversation: number) => begun(conversation).value ?? told(conversation);
 
@@ -30,6 +61,8 @@ export function saveDraft(conversation: number) {
   const here = begun(conversation);
   const draft = here.value;
   if (!draft || !dialog(conversation)) return;
+  const root = threadRoots.get(conversation);
+  if (root) return saveThreadDraft({ ...draft, ...root, thread: conversation });
   const { text = '', entities, reply_seq } = draft;
   if (text.length > maxTextLength || inlineQueryPattern.test(text)) return;
   const old = told(conversation);

@@ -6,6 +6,7 @@ import { computed, signal } from '@preact/signals';
 import { core } from '../api/core.ts';
 import { t } from '../i18n/index.ts';
 import { dialogsIn, isMuted, isUnread, type Dialog } from './dialog.ts';
+import { threadDialog } from './threads.ts';
 
 export type { Person };
 export const { me, dialogs, log, updateDialog } = core.store;
@@ -29,7 +30,8 @@ export const unread = computed(
 export const visiting = signal<Dialog | undefined>(undefined);
 
 export const dialog = (conversation: number) =>
-  dialogs.value.get(conversation) ?? (visiting.value?.conversation_id === conversation ? visiting.value : undefined);
+  dialogs.value.get(conversation) ??
+  (visiting.value?.conversation_id === conversation ? visiting.value : threadDialog(conversation));
 
 /** nameOf returns a user's display name, preferring the saved contact name. */
 export const nameOf = (p: Person) => whole(p.contact_name) || ownName(p);

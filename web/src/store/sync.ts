@@ -10,13 +10,13 @@ import { hasEngineStore, isEncrypted } from './encrypted.ts';
 import { announceRemoval, droppedCount, restore, type OutboxItem } from './outbox.ts';
 import { contentOf } from './pending-messages.ts';
 import { openDatabase, electWriter, load } from './persist.ts';
-import { dialogs, log, me } from './state.ts';
+import { dialog, log, me } from './state.ts';
 import { upgradeDialog } from './upgrade.ts';
 
 export { pageSize, type DetachedLog, type SyncEvent } from '@kith/sdk/core';
 export const { catchingUp, hasSynced, invalidate, onEvent, scheduleSync, trackConversation, watchConversation } =
   core.sync;
-export const { hasUnavailableChats } = core.sync;
+export const { hasUnavailableChats, trackThread } = core.sync;
 export const { dropConversation } = core.store;
 export const { fetchProfiles } = core.people;
 export const { reactions } = core;
@@ -51,14 +51,9 @@ export async function startSync(session: Session) {
 function showSent(sent: OutboxItem, reply: unknown) {
   const conversation = sent.request.conversation_id;
   const content = contentOf(sent);
-  if (
-    !content ||
-    !conversation ||
-    !dialogs.value.has(conversation) ||
-    isEncrypted(conversation) ||
-    dialogs.value.get(conversation)!.info?.type === 'TRIBE'
-  )
-    return; // Comments and tribe posts are not cached in logs.
+  if (!content || !conversation || isEncrypted(conversation)) return;
+  const d = dialog(conversation);
+  if (!d || d.info?.type === 'TRIBE') return; // A tribe's posts and comments are not cached in logs.
   const { seq, at, rewritten } = reply as { seq: number; at: number; rewritten?: boolean };
   if (rewritten) return; // Only the event has the text that the app's callback chose.
   const { reply: to, auto_delete_seconds, via } = (sent as OutboxItem<'Messages.Send'>).request;
@@ -69,7 +64,7 @@ function showSent(sent: OutboxItem, reply: unknown) {
     ...(via && { via_bot: via.bot_id, markup: { ...via.markup, bot_id: via.bot_id } }),
     ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }),
   };
-  if (isMissing(current.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) {
+  if (isMissing(current.value, seq) && core.sync.awaitsEvent(conversation, seq)) {
     // Insert only past the head. An older message could be deleted already, or leave a gap in the log.
     current.value = put(current.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }

@@ -26,4 +26,11 @@ export const activity = userResource<readonly PostNotice[]>({
       : existing,
 });
 
-export const unreadNotices = () => unhidden(activity.value).filter((n) => n.unread).length;
+/** tribeNotices returns the notices of tribes and pages. Those of groups and channels appear in their chats. */
+export const tribeNotices = () => unhidden(activity.value).filter((n) => !n.in_chat);
+
+export const unreadNotices = () => tribeNotices().filter((n) => n.unread).length;
+
+/** unreadThreads returns the notices of a chat's threads that have new replies or mentions, newest first. */
+export const unreadThreads = (chat: number) =>
+  activity.value.filter((n) => n.in_chat && n.unread && n.conversation_id === chat);

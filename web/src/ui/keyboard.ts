@@ -61,11 +61,26 @@ export function focusList(event: KeyboardEvent, anyKey = false) {
   event.preventDefault();
 }
 
-const composer = () => document.getElementById('write');
+let activePane: Element | null = null;
+
+/** trackActivePane remembers the pane that the user last used, because a chat and its thread each have a composer. */
+export function trackActivePane() {
+  const remember = ({ target }: Event) => {
+    if (target instanceof Element) activePane = target.closest('.main-pane') ?? activePane;
+  };
+  for (const type of ['focusin', 'pointerdown', 'dragenter']) addEventListener(type, remember, { capture: true });
+}
+
+/** findInActivePane returns an element of the active pane, or else of the document. */
+export const findInActivePane = (selector: string) =>
+  (activePane?.isConnected && activePane.querySelector<HTMLElement>(selector)) ||
+  document.querySelector<HTMLElement>(selector);
+
+export const composerField = () => findInActivePane('#write, #write-reply');
 
 /** focusComposer focuses the open chat's composer, except on a touch screen, where the keyboard would cover the chat. */
 export function focusComposer() {
-  if (!matchMedia('(pointer: coarse)').matches) composer()?.focus({ preventScroll: true });
+  if (!matchMedia('(pointer: coarse)').matches) composerField()?.focus({ preventScroll: true });
 }
 
 /** redirectTyping focuses the composer if a key would type or paste text, so that the text arrives there. */
@@ -74,7 +89,7 @@ export function redirectTyping(event: KeyboardEvent) {
   const hasCommandKey = (event.ctrlKey || event.metaKey) && !event.getModifierState('AltGraph');
   const types = hasCommandKey ? event.code === 'KeyV' : /^(.|Dead|Process)$/u.test(event.key);
   const activates = event.key === ' ' && target.matches('button, summary, video, audio, [role=button]');
-  if (types && !activates && !acceptsText(target)) composer()?.focus({ preventScroll: true });
+  if (types && !activates && !acceptsText(target)) composerField()?.focus({ preventScroll: true });
 }
 
 export const acceptsText = (element: Element) => element.matches('input, textarea, select, [contenteditable]');

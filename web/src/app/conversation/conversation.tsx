@@ -20,7 +20,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { presenceLabel } from '../../store/presence.ts';
-import { toChat } from '../../route.ts';
+import { route, toChat } from '../../route.ts';
 import { useLimitedIn } from '../../store/sanctions.ts';
 import { chatSearch, openChatSearch } from '../../store/chat-search.ts';
 import { showsResults } from '../../store/search.ts';
@@ -33,6 +33,7 @@ import { Composer } from '../../messaging/messages/composer.tsx';
 import { History } from '../../messaging/messages/history.tsx';
 import { fetchScheduled, countScheduled, scheduledIn } from '../../messaging/messages/schedule.ts';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
+import { UnreadThreadsBar } from '../../messaging/messages/thread-link.tsx';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const title = titleOf(d);
@@ -44,6 +45,8 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const { timer, block, newMembers } = chatStates.value.get(conversation) ?? {};
   const hasEnded = block?.reason === 'closed' || isRefused(conversation);
   const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
+  const openThread = route.value.at === 'chat' ? route.value.thread : undefined;
+  const writesInThread = encrypted && Boolean(openThread); // The panel has the composer, because the two share one draft.
   useOnlineCount(d);
   useEffect(() => markUnread(d, false), []);
   return (
@@ -84,6 +87,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <Lazy load={loadChatCalls} name="JoinCallBar" props={{ dialog: d }} quiet />
       )}
       {!encrypted && <PinnedBar conversation={conversation} />}
+      <UnreadThreadsBar chat={conversation} open={openThread} />
       {d.info?.username && (
         <p class="chat-notice small soft" role="status">
           <Icon name="globe" small />
@@ -136,8 +140,10 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           name="SelectionBar"
           props={{ dialog: d, messages: chosen }}
         />
-      ) : d.side === 'CLOSED' || unusable || (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer &&
-        person(d.peer).gone ? (
+      ) : d.side === 'CLOSED' ||
+        unusable ||
+        writesInThread ||
+        (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer && person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : isBot(d.peer) && !d.state?.last ? (
         <Lazy load={loadBotStart} name="BotStartBar" props={{ dialog: d }} />

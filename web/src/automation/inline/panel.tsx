@@ -8,8 +8,9 @@ import { inlineQueryPattern } from '../../store/drafts.ts';
 import { botUsername } from '../../store/dialog.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Results } from './results.tsx';
-import { composerField, startQuery, useInlineBots } from './state.ts';
+import { startQuery, useInlineBots } from './state.ts';
 import { strings } from './strings.ts';
+import { composerField } from '../../ui/keyboard.ts';
 
 const maxSuggestions = 5;
 

@@ -12,9 +12,10 @@ import { lastSeq } from '@kith/sdk/log';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
-import { composerField } from './state.ts';
+import {} from './state.ts';
 import { strings } from './strings.ts';
 import { Thumbnail } from './thumbnail.tsx';
+import { composerField } from '../../ui/keyboard.ts';
 
 /** How long a query must stay unchanged before it is sent, in ms. */
 const debounceMs = 300;

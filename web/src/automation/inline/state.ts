@@ -6,6 +6,7 @@ import { call, connected } from '../../api/socket.ts';
 import type { ListInlineBotsResponse } from '@kith/sdk/types';
 import { setDraft } from '../../store/drafts.ts';
 import { enqueue } from '../../store/outbox.ts';
+import { composerField } from '../../ui/keyboard.ts';
 
 /** useInlineBots fetches the allowed and frequent bots. `list` is undefined until they have loaded. */
 export function useInlineBots() {
@@ -20,8 +21,6 @@ export function useInlineBots() {
     void enqueue(allowed ? 'Inline.Allow' : 'Inline.Revoke', { bot_id }).then(refresh, refresh);
   return { list: list.value, setAllowed };
 }
-
-export const composerField = () => document.getElementById('write');
 
 /** startQuery replaces the text in a chat's composer with an inline query. */
 export function startQuery(conversation: number, username: string, query = '') {

@@ -42,6 +42,7 @@ import { wasRead, Ticks } from '../../components/read-status.tsx';
 import { typingIn } from './typing.ts';
 import { assistants } from '../../store/assistants.ts';
 import { hasAskTab } from '../../store/features.ts';
+import { unreadThreads } from '../../store/tribe-activity.ts';
 
 const kinds = {
   all: () => true,
@@ -292,6 +293,7 @@ function EmptyList({ some }: { some: boolean }) {
 export function Row({ dialog: d }: { dialog: Dialog }) {
   const here = useComputed(() => route.value.at === 'chat' && route.value.conversation === d.conversation_id).value; // Computed, so that switching chats rerenders only two rows.
   const { unread = 0, mentions = 0 } = d.state ?? {};
+  const threads = unreadThreads(d.conversation_id!);
   const quiet = isMuted(d);
   const last = d.state?.last as Message | undefined;
   return (
@@ -331,7 +333,17 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
         </span>
         <span>
           <PreviewLine dialog={d} last={last} here={here} />
-          {mentions > 0 && (
+          {threads.length > 0 && (
+            <span
+              class="badge"
+              role="img"
+              title={t.unreadThreads(threads.length)}
+              aria-label={t.unreadThreads(threads.length)}
+            >
+              <Icon name="thread" small />
+            </span>
+          )}
+          {(mentions > 0 || threads.some((notice) => notice.why === 'MENTIONED')) && (
             <span class="badge" role="img" title={t.mentioned} aria-label={t.mentioned}>
               @
             </span>

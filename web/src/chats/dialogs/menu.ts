@@ -13,6 +13,8 @@ import { menuPosition, openMenu, type MenuItem, type MenuPosition } from '../../
 import { t } from '../../i18n/index.ts';
 import { updateSetting, mute, muteFor, muteChoices, mutedUntilLabel, markUnread } from '../../store/chat-settings.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../../components/loaders/translate.ts';
+import { hasThreads } from '../../store/threads.ts';
+import { navigate, toChat } from '../../route.ts';
 
 /** muteItem returns the menu item that unmutes a chat, or opens a menu of durations at `place`. */
 export const muteItem = (
@@ -93,6 +95,12 @@ export function chatMenu(event: Event, d: Dialog) {
         }
       : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
     secretChatItem(d, menuPosition(event)),
+    hasThreads(d) &&
+      !isEncrypted(conversation_id) && {
+        icon: 'thread',
+        name: t.threads,
+        act: () => navigate(toChat(conversation_id, 'threads')),
+      },
     canBeInFolder(d) &&
       !secret && {
         icon: 'folder',

@@ -66,6 +66,14 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
         )}
         {channel && (
           <Switch
+            name={strings.settings.comments}
+            hint={strings.commentsDescription}
+            on={Boolean(now.comments)}
+            set={(on) => show({ comments: on }, enqueue('Channels.Change', { conversation_id, comments: on }))}
+          />
+        )}
+        {channel && (
+          <Switch
             name={t.signatures}
             hint={t.signaturesDescription}
             on={Boolean(now.signatures)}

@@ -16,7 +16,7 @@ import { toComment, toTribe } from '../../route.ts';
 import { outbox, enqueue, lastError, type OutboxItem } from '../../store/outbox.ts';
 import { dialog } from '../../store/state.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
-import { activity, unhidden, unreadNotices } from '../../store/tribe-activity.ts';
+import { activity, tribeNotices, unhidden, unreadNotices } from '../../store/tribe-activity.ts';
 import { useQuery } from '../../store/queries.ts';
 import { favourites, keyOf } from './state.ts';
 import { EmptyState, toPost, TribeAvatar } from './common.tsx';
@@ -70,7 +70,7 @@ function useSome<T>(all: readonly T[]) {
 }
 
 function Activity() {
-  const [some, more] = useSome(unhidden(activity.value));
+  const [some, more] = useSome(tribeNotices());
   const stranded = outbox.value.filter(
     (s) => s.error && !dialog(s.request.conversation_id!),
   ) as OutboxItem<'Messages.Send'>[];

@@ -23,6 +23,7 @@ import { formatPlayTime } from '../../i18n/play-time.ts';
 import { useObjectUrl } from './common.tsx';
 import { sendFiles } from './send.ts';
 import { strings } from './strings.ts';
+import { composerField } from '../../ui/keyboard.ts';
 
 /**
  * The file count is limited because each file gets a preview. The caption length matches the server's
@@ -100,7 +101,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     pendingParser.value = undefined;
     if (!all.length || notOnce) return;
     closeSheet();
-    if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // Runs after the sheet restores focus.
+    if (matchMedia('(pointer: fine)').matches) setTimeout(() => composerField()?.focus()); // Runs after the sheet restores focus.
     if (drafted) setDraft(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as PickedFile[], {
       caption: asText(parse(caption.value)),

@@ -25,7 +25,7 @@ import {
 import { toggleSelected } from './selection.ts';
 import { replyTo, edit, editable } from './composer.tsx';
 import { messageLink } from './link.ts';
-import { canReact, canReply, QuickReactions } from './quick-actions.tsx';
+import { canReact, canReply, QuickReactions, threadAction } from './quick-actions.tsx';
 import { forwardable, openForward } from './forward.ts';
 import { revocable } from '../../store/message-limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
@@ -33,6 +33,9 @@ import { isOver, isPoll, pollState } from './polls.ts';
 import { hasReactions } from './reactions.tsx';
 import { may } from '../../store/permissions.ts';
 import { openParticipants } from './open-participants.ts';
+import { canStartThread } from './thread-link.tsx';
+import { isThread, threads } from '../../store/threads.ts';
+import { findInActivePane } from '../../ui/keyboard.ts';
 
 export function messageMenu(event: Event, d: Dialog, message: Message) {
   const conversation = d.conversation_id!;
@@ -45,6 +48,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const link = messageLink(d, seq);
   const items: (MenuItem | false | undefined)[] = [
     canReply(d) && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
+    canStartThread(d) && threadAction(d, message),
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     link && { icon: 'link', name: t.copyLink, act: () => void copyUrl(link) },
     forwardable(d, message) && {
@@ -85,7 +89,12 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       name: pinned ? t.unpin : t.pin,
       act: () => setPinned(conversation, message, !pinned),
     },
-    !encrypted && { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
+    !encrypted &&
+      !isThread(d) && {
+        icon: 'bell',
+        name: t.remindMe,
+        act: () => void openRemind(conversation, seq, text, message.at),
+      },
     closable(d, message) && {
       icon: 'poll',
       name: t.closePoll,
@@ -108,7 +117,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       name: t.who.reactions,
       act: () => void openParticipants('reactions', d, message),
     },
-    { icon: 'check', name: t.select, act: () => toggleSelected(conversation, message) },
+    !isThread(d) && { icon: 'check', name: t.select, act: () => toggleSelected(conversation, message) },
     !mine &&
       message.by &&
       d.info?.type === 'GROUP' &&
@@ -124,11 +133,12 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         name: t.report,
         act: () => reportMessage(d, message),
       },
-    !isSecret(conversation) && {
-      icon: 'bin',
-      name: isSaved(d) ? t.delete : t.deleteForMe,
-      act: () => remove(conversation, [seq]),
-    },
+    !isSecret(conversation) &&
+      !isThread(d) && {
+        icon: 'bin',
+        name: isSaved(d) ? t.delete : t.deleteForMe,
+        act: () => remove(conversation, [seq]),
+      },
     revocable(d, message) && {
       icon: 'bin',
       name: t.deleteForAll,
@@ -136,7 +146,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       act: () =>
         confirm(
           t.deleteForAllAsk,
-          t.deleteForAllDescription,
+          threads.of(conversation).get(seq)?.replies ? t.deleteWithThread : t.deleteForAllDescription,
           t.deleteForAll,
           () => void enqueue('Messages.Revoke', { conversation_id: conversation, seq }),
         ),
@@ -163,7 +173,7 @@ function closable(d: Dialog, message: Message): boolean {
 }
 
 /** focusLog focuses the message list. Call it when the focused message is removed. */
-export const focusLog = () => document.querySelector<HTMLElement>('[role=log]')?.focus({ preventScroll: true });
+export const focusLog = () => findInActivePane('[role=log]')?.focus({ preventScroll: true });
 
 /** remove deletes messages for the current user only, on all their devices. */
 export function remove(conversation: number, seqs: number[]) {

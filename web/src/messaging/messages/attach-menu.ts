@@ -6,20 +6,22 @@ import { pickFiles } from '../../components/file-picker.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { openMenu } from '../../ui/menu.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
+import { isThread } from '../../store/threads.ts';
 import { t } from '../../i18n/index.ts';
 
 export function attachMenu(event: Event, dialog: Dialog) {
   openMenu(event, t.add, [
     { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
     { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
-    !isEncrypted(dialog.conversation_id) && {
-      icon: 'poll',
-      name: t.poll,
-      async act() {
-        const { NewPoll } = await import('./new-poll.tsx');
-        openSheet(() => h(NewPoll, { dialog }));
+    !isEncrypted(dialog.conversation_id) &&
+      !isThread(dialog) && {
+        icon: 'poll',
+        name: t.poll,
+        async act() {
+          const { NewPoll } = await import('./new-poll.tsx');
+          openSheet(() => h(NewPoll, { dialog }));
+        },
       },
-    },
     {
       icon: 'people',
       name: t.contact,

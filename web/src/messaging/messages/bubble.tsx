@@ -38,6 +38,8 @@ import { HoverActions } from './quick-actions.tsx';
 import { Reactions } from './reactions.tsx';
 import { hostOf, maskSpoilers } from '../../components/text/spans.ts';
 import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
+import { hasThreads } from '../../store/threads.ts';
+import { ThreadLink } from './thread-link.tsx';
 
 interface BubbleProps {
   dialog: Dialog;
@@ -214,6 +216,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           quiet
         />
       )}
+      {hasThreads(d) && <ThreadLink dialog={d} seq={message.seq} />}
       <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
       {isHovered && <HoverActions dialog={d} message={message} />}
     </div>

@@ -20,7 +20,7 @@ import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-p
 import { recordingIn } from '../files/recordings.ts';
 import { isSendKey } from '../../ui/appearance.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { focusComposer } from '../../ui/keyboard.ts';
+import { composerField, focusComposer } from '../../ui/keyboard.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { menuPosition } from '../../ui/menu.tsx';
 import { t } from '../../i18n/index.ts';
@@ -43,6 +43,7 @@ import { sendMenu, sendLater, type SendOptions } from './schedule.ts';
 import { useSlowMode } from './slow-mode.ts';
 import { stillEditable } from '../../store/message-limits.ts';
 import { isPoll } from './polls.ts';
+import { isThread } from '../../store/threads.ts';
 
 interface ComposerState extends RichText {
   answers?: Message;
@@ -88,13 +89,18 @@ function fill(conversation: number, { text, marks = [] }: RichText) {
   else setDraft(conversation, { text, entities: [...marks] });
 }
 
-const focus = () => document.getElementById('write')?.focus();
+const focus = () => composerField()?.focus();
+
+/** setReply makes the draft a reply to a message. */
+export function setReply(conversation: number, message: Message) {
+  distant(conversation).value = find(log(conversation).value, message.seq) ? undefined : message;
+  setDraft(conversation, { reply_seq: message.seq });
+}
 
 /** replyTo starts a reply to a message and focuses the composer. */
 export function replyTo(conversation: number, message: Message) {
   editing(conversation).value = undefined;
-  distant(conversation).value = find(log(conversation).value, message.seq) ? undefined : message;
-  setDraft(conversation, { reply_seq: message.seq });
+  setReply(conversation, message);
   focus();
 }
 
@@ -135,15 +141,24 @@ interface AssistantMode {
   stop: ComponentChildren;
 }
 
-export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: AssistantMode }) {
+interface Props {
+  dialog: Dialog;
+  asks?: AssistantMode;
+  root?: number; // In an encrypted thread, the seq that every message replies to by default.
+}
+
+export function Composer({ dialog: d, asks, root }: Props) {
   const conversation = d.conversation_id!;
   const field = useRef<HTMLTextAreaElement>(null);
   const told = useRef(0);
   const caret = useRef<number>(undefined);
   const recording = recordingIn(conversation).value;
-  const dragged = useFileDrop(d, !asks);
+  const dragged = useFileDrop(d, !asks, field);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
+  const about = edits ?? (answers?.seq === root ? undefined : answers);
+  const inThread = isThread(d);
+  const label = inThread || root ? t.replyInThread : t.message;
   const encrypted = isEncrypted(conversation); // Fetching a preview would reveal the link to the server.
   const preview = useDraftPreview(
     conversation,
@@ -178,7 +193,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation));
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
     fill(conversation, applyInput(written, value, selectionStart));
-    if (!value || edits || Date.now() - told.current < typingPace) return;
+    if (!value || edits || inThread || Date.now() - told.current < typingPace) return;
     told.current = Date.now();
     call('Typing.Type', { conversation_id: conversation }).catch(() => {}); // Typing notifications are best effort.
   };
@@ -205,7 +220,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
     if (isSendKey(e)) {
       e.preventDefault();
       submit();
-    } else if (e.key === 'Escape' && (answers || edits)) {
+    } else if (e.key === 'Escape' && about) {
       e.stopPropagation();
       stop();
     } else if (e.key === 'ArrowUp' && !e.altKey && !text) {
@@ -216,7 +231,6 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
       }
     }
   };
-  const about = edits ?? answers;
   return (
     <form
       class="composer"
@@ -226,7 +240,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         submit();
       }}
     >
-      {text[0] === '@' && !edits && !asks && !encrypted && (
+      {text[0] === '@' && !edits && !asks && !encrypted && !inThread && (
         <Lazy
           load={() => import('../../automation/inline/panel.tsx')}
           name="InlinePanel"
@@ -269,12 +283,12 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
       )}
       <textarea
         class="text"
-        id="write"
+        id={inThread ? 'write-reply' : 'write'}
         ref={field}
         rows={1}
         dir="auto"
-        placeholder={asks?.hint ?? t.message}
-        aria-label={t.message}
+        placeholder={asks?.hint ?? label}
+        aria-label={label}
         aria-activedescendant={mentions.active ?? tools.active}
         value={text}
         onInput={(e) => {
@@ -310,7 +324,8 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
             disabled={!ready}
             aria-disabled={Boolean(wait)} // The menu still works, for scheduling.
             onContextMenu={(e) => {
-              if (!edits) sendMenu(e, submit, { canSchedule: !encrypted, canFormat: !isPlain(conversation) });
+              if (!edits)
+                sendMenu(e, submit, { canSchedule: !encrypted && !inThread, canFormat: !isPlain(conversation) });
             }}
           >
             <Icon name={edits ? 'check' : 'send'} />

@@ -9,7 +9,7 @@ import { messagesOf, type Log } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { me } from '../../store/state.ts';
-import { catchingUp, reactions, trackConversation } from '../../store/sync.ts';
+import { catchingUp, reactions, trackConversation, trackThread } from '../../store/sync.ts';
 import { Answers } from '../../components/loaders/assistant.tsx';
 import { refOf } from '../../store/message-content.ts';
 import { useActivity } from './activity.ts';
@@ -25,12 +25,15 @@ import { FloatingDate } from './dates.tsx';
 import { MessageGroups } from './message-groups.tsx';
 import { useGestures } from './quick-actions.tsx';
 import { HistoryView } from './view.ts';
+import { isThread } from '../../store/threads.ts';
+import { useThreadCounts } from './thread-link.tsx';
 
 export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const conversation = d.conversation_id!;
   const box = useRef<HTMLDivElement>(null);
   const view = useMemo(() => new HistoryView(conversation), [conversation]);
-  useEffect(() => trackConversation(conversation, view.elsewhere), [view, d.info?.large]);
+  const track = isThread(d) ? trackThread : trackConversation;
+  useEffect(() => track(conversation, view.elsewhere), [view, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!, Boolean(seq)), [view]);
   useLayoutEffect(() => {
     if (seq) view.jump(seq);
@@ -51,6 +54,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const seqs = rows.map((m) => m.seq);
   useEffect(() => reactions.keepLoaded(conversation, () => seqs), [conversation, seqs.join()]);
   useGestures(box, d, rows);
+  useThreadCounts(d, view.log(), rows, view.atNow());
   const [past, unread] = [view.past.value, d.state?.unread ?? 0];
   const mayHaveMentions = isEncrypted(conversation) ? unread > 0 && !d.peer : Boolean(d.state?.mentions);
   return (
@@ -59,7 +63,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
         class="scroll"
         tabIndex={0}
         role="log"
-        aria-label={t.messages}
+        aria-label={isThread(d) ? t.replies : t.messages}
         ref={box}
         onScroll={() => view.scrolled()}
         onKeyDown={walk}

@@ -8,6 +8,6 @@ import type { Dialog } from '../../store/dialog.ts';
  * only users who can read the message can follow it.
  */
 export function messageLink(d: Dialog, seq: number): string | undefined {
-  if (d.info?.type !== 'GROUP' && d.info?.type !== 'CHANNEL') return undefined;
+  if (!['GROUP', 'CHANNEL', 'THREAD'].includes(d.info?.type ?? '')) return undefined;
   return location.origin + location.pathname + toChat(d.conversation_id!, seq);
 }

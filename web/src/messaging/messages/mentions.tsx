@@ -12,6 +12,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { t } from '../../i18n/index.ts';
 import { foldName, wordsOf } from '../../i18n/search.ts';
 import { mentionQuery, insertMention, type RichText } from '../../components/text/entities.ts';
+import { chatOf } from '../../store/threads.ts';
 
 /** Maximum number of members to load for autocomplete. Larger groups load a few, and are searched. */
 const max = 500;
@@ -121,11 +122,16 @@ function calledBy(p: Person, all: readonly Person[]): string {
   return all.some((other) => other.user_id !== p.user_id && first(other) === first(p)) ? nameOf(p) : first(p);
 }
 
-export const hasMentions = (d: Dialog) => d.info?.type === 'GROUP' || d.info?.type === 'TRIBE';
+/** hasMentions is false in channels and their threads, because subscribers cannot list each other. */
+export function hasMentions(d: Dialog): boolean {
+  const type = (dialog(chatOf(d.conversation_id!)) ?? d).info?.type;
+  return type === 'GROUP' || type === 'TRIBE';
+}
+
 export const mayMentionAll = (d: Dialog) => d.info?.type === 'GROUP' && moderates(d, 'MENTION_ALL');
 
 export function useMentions(d: Dialog, written: RichText, take: (next: RichText & { caret: number }) => void) {
-  const conversation = d.conversation_id!;
+  const conversation = chatOf(d.conversation_id!);
   const caret = useSignal(0);
   const at = useSignal(0);
   const closed = useSignal(false);

@@ -10,7 +10,7 @@ import { hasPosts, isBot, isService, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
-import { me, nameOf, person } from '../../store/state.ts';
+import { log, me, nameOf, person } from '../../store/state.ts';
 import { openMissed } from '../../components/loaders/catchup.ts';
 import { readThrough, wasRead } from '../../components/read-status.tsx';
 import { isGroupOrChannel } from './activity.ts';
@@ -20,6 +20,7 @@ import { openPerson } from '../../components/loaders/profiles.tsx';
 import { sameDay, t } from '../../i18n/index.ts';
 import { Bubble, UnsentMessage } from './bubble.tsx';
 import { DateButton } from './dates.tsx';
+import { isThread } from '../../store/threads.ts';
 
 const pause = 5 * 60_000;
 /** Minimum number of unread messages for offering a summary. This is more than fits on one screen. */
@@ -91,7 +92,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
           {t.newMessages(fresh!.count)}
         </li>,
       );
-    if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id)) {
+    if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id) && !isThread(d)) {
       out.push(
         <li class="summary-prompt" key="sum">
           <button
@@ -177,6 +178,8 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
     );
   if (!out.length && isBot(d.peer) && !dialog.state?.last)
     return <Lazy load={loadBotStart} name="BotIntro" props={{ id: d.peer! }} quiet />;
+  if (!out.length && isThread(d))
+    return log(d.conversation_id!).value.before ? null : <li class="day">{t.noReplies}</li>;
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
 }

@@ -5,7 +5,7 @@ import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { Message } from '@kith/sdk/log';
 import { t } from '../../i18n/index.ts';
-import { isService, type Dialog } from '../../store/dialog.ts';
+import { hasPosts, isService, type Dialog } from '../../store/dialog.ts';
 import { may } from '../../store/permissions.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { closeMenu, openMenu } from '../../ui/menu.tsx';
@@ -13,6 +13,8 @@ import { replyTo } from './composer.tsx';
 import { pickEmoji } from './pick-emoji.ts';
 import { react } from './reactions.tsx';
 import { selectedIn } from './selection.ts';
+import { canStartThread } from './thread-link.tsx';
+import { navigate, toThread } from '../../route.ts';
 
 const quickEmoji = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 const doubleTapEmoji = '❤️';
@@ -31,6 +33,12 @@ interface HoverAction {
   act: (event: Event) => void;
 }
 
+export const threadAction = (d: Dialog, { seq }: Message) => ({
+  icon: 'thread' as const,
+  name: hasPosts(d) ? t.leaveComment : t.replyInThread,
+  act: () => navigate(toThread(d.conversation_id!, seq)),
+});
+
 /** HoverActions renders the buttons beside the message under the mouse. */
 export function HoverActions({ dialog: d, message }: Props) {
   const actions: (HoverAction | false)[] = [
@@ -40,6 +48,7 @@ export function HoverActions({ dialog: d, message }: Props) {
       act: (e) => openMenu(e, t.addReaction, [], <QuickReactions dialog={d} message={message} />),
     },
     canReply(d) && { icon: 'reply', name: t.reply, act: () => replyTo(d.conversation_id!, message) },
+    canStartThread(d) && threadAction(d, message),
   ];
   return (
     <span class="hover-actions">

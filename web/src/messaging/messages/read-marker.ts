@@ -4,6 +4,7 @@ import { createReadMarkers } from '@kith/sdk/core';
 import { core } from '../../api/core.ts';
 import { refreshViewCounts } from './views.tsx';
 import { storageKey } from '../../store/persist.ts';
+import { threads } from '../../store/threads.ts';
 
 const move = createReadMarkers(core, refreshViewCounts);
 
@@ -11,7 +12,9 @@ export const isPageActive = () => document.visibilityState === 'visible' && docu
 
 /** markSeen marks messages up to `seq` as read, if the page is visible and focused. */
 export function markSeen(conversation: number, seq: number) {
-  if (isPageActive() && move(conversation, seq)) tabs.postMessage([storageKey(), conversation, seq]);
+  if (!isPageActive()) return;
+  if (threads.rootOf(conversation)) threads.markRead(conversation, seq);
+  else if (move(conversation, seq)) tabs.postMessage([storageKey(), conversation, seq]);
 }
 
 /**

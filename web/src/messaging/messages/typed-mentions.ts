@@ -8,6 +8,7 @@ import { dialog, knownPeople, me, person, type Person } from '../../store/state.
 import { fetchProfiles } from '../../store/sync.ts';
 import { hasMentions, isSearched, loadMembers, mayMentionAll, seek, usernameOf } from './mentions.tsx';
 import { findTypedMentions } from '../../components/text/spans.ts';
+import { chatOf } from '../../store/threads.ts';
 
 /** Limits the typed names in a message, because each can need a lookup. */
 const maxNames = 10;
@@ -21,13 +22,14 @@ export async function withTypedMentions(conversation: number, content: Content):
   const entities: TextEntity[] = [...(said.entities ?? [])];
   const typed = findTypedMentions(said).slice(0, Math.min(maxNames, maxEntities - entities.length));
   if (!d || !hasMentions(d) || !typed.length) return content;
-  const members = await loadCards(await loadMembers(conversation));
+  const chat = chatOf(conversation);
+  const members = await loadCards(await loadMembers(chat));
   for (const { name, offset, length } of typed) {
     if (isSame(name, 'all')) {
       if (mayMentionAll(d)) entities.push({ type: 'mention_all', offset, length });
       continue;
     }
-    const member = await findMember(conversation, members, name);
+    const member = await findMember(chat, members, name);
     if (member && member.user_id !== me.value)
       entities.push({ type: 'mention', offset, length, value: member.user_id });
   }

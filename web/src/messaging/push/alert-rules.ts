@@ -26,6 +26,10 @@ export function shouldAlert(dialog: Dialog, mentioned: boolean, settings: PushSe
   return mentioned || !large;
 }
 
+/** shouldAlertOfThread reports whether to announce a notice of a thread. The server has applied the thread's own settings. */
+export const shouldAlertOfThread = (settings: PushSettings, now: number) =>
+  !settings.off && !isQuietTime(settings, now);
+
 /** previewLevel returns how much a notification may show. Secret and discreet chats never show a name or a text. */
 export const previewLevel = (dialog: Dialog, settings: PushSettings): PushSettingsPreview =>
   dialog.conversation_id! < 0 || dialog.info?.discreet ? 'NOTHING' : (settings.preview ?? 'PREVIEW_UNSPECIFIED');

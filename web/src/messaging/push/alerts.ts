@@ -6,17 +6,19 @@ import type { Message } from '@kith/sdk/log';
 import { authorOf, titleOf } from '../../store/titles.ts';
 import { isSecret } from '../../store/encryption.ts';
 import { previewText } from '../../components/text/preview.ts';
-import { navigate, route, toChat } from '../../route.ts';
+import { navigate, route, toChat, toThread } from '../../route.ts';
 import { hasPosts, type Dialog } from '../../store/dialog.ts';
 import { dialogs, me, person } from '../../store/state.ts';
 import { serverNow } from '../../store/time.ts';
 import { playTone } from '../../ui/tones.ts';
-import { previewLevel, shouldAlert } from './alert-rules.ts';
+import { previewLevel, shouldAlert, shouldAlertOfThread } from './alert-rules.ts';
 import { closeNotifications, permission, push, pushActive } from './device.ts';
 import { notificationsEnabled, soundEnabled } from './preferences.ts';
 import { strings } from './strings.ts';
 import type { PushPayload } from './types.ts';
 import { appName, notificationIcon } from '../../store/branding.ts';
+import { onEvent } from '../../store/sync.ts';
+import { activity, unreadThreads } from '../../store/tribe-activity.ts';
 
 /** Messages are not announced if they predate the page, or are older than this, as after a laptop wakes up. In ms. */
 const maxAge = 2 * 60_000;
@@ -87,13 +89,40 @@ function announce(conversation: number, mentioned: boolean) {
   const dialog = dialogs.value.get(conversation);
   if (!dialog || !shouldAlert(dialog, mentioned, push.value?.settings ?? {}, serverNow())) return;
   const last = lastOf(dialog)!;
-  const focused = document.hasFocus() && !document.hidden;
   const isOpen = route.value.at === 'chat' && route.value.conversation === conversation;
-  if ((focused && isOpen) || (last.by && person(last.by).blocked)) return;
+  if ((isFocused() && isOpen) || (last.by && person(last.by).blocked)) return;
   if (soundEnabled.value && !last.body.silent) playSound();
-  if (!focused && notificationsEnabled.value && permission.value === 'granted' && !pushActive.value)
-    showNotification(dialog, last);
+  if (showsNotifications()) showNotification(dialog, last);
 }
+
+onEvent((event) => {
+  const notice = event.type === 'ActivityChanged' ? event.body.notice : undefined;
+  if (!notice?.in_chat || !notice.unread || notice.withdrawn || serverNow() - notice.at! > maxAge) return;
+  const { conversation_id: chat = 0, seq = 0, comment } = notice;
+  setTimeout(() => inOneTab(`${chat} ${seq} ${comment}`, () => announceThread(chat, seq)), delays.untouched);
+});
+
+function announceThread(chat: number, seq: number) {
+  const dialog = dialogs.value.get(chat);
+  const settings = push.value?.settings ?? {};
+  if (!dialog || !unreadThreads(chat).some((n) => n.seq === seq) || !shouldAlertOfThread(settings, serverNow())) return;
+  const isOpen = route.value.at === 'chat' && route.value.conversation === chat && route.value.thread === seq;
+  if (isFocused() && isOpen) return;
+  if (soundEnabled.value) playSound();
+  if (!showsNotifications()) return;
+  const title = previewLevel(dialog, settings) === 'NOTHING' ? appName : titleOf(dialog);
+  const data: PushPayload = { type: 'show', tag: `c:${chat}:${seq}`, conversation_id: chat, post: seq };
+  const close = display(title, strings.newReply, data, toThread(chat, seq));
+  const stop = activity.subscribe(() => {
+    if (unreadThreads(chat).some((n) => n.seq === seq)) return;
+    close();
+    stop();
+  });
+}
+
+const isFocused = () => document.hasFocus() && !document.hidden;
+const showsNotifications = () =>
+  !isFocused() && notificationsEnabled.value && permission.value === 'granted' && !pushActive.value;
 
 let lastSoundAt = -Infinity;
 
@@ -115,21 +144,25 @@ function notificationText(dialog: Dialog, last: Message): [title: string, body: 
 function showNotification(dialog: Dialog, last: Message) {
   const conversation = dialog.conversation_id!;
   const [title, body] = notificationText(dialog, last);
-  const tag = `c:${conversation}`;
-  const options = { tag, body, icon: notificationIcon, silent: true };
+  const data: PushPayload = { type: 'show', tag: `c:${conversation}`, conversation_id: conversation, seq: last.seq };
   shown.get(conversation)?.close(); // Replacing a notification would not show it again.
+  shown.set(conversation, { seq: last.seq, close: display(title, body, data, toChat(conversation)) });
+}
+
+/** display shows a notification that opens `url`, and returns a function that closes it. */
+function display(title: string, body: string, data: PushPayload, url: string): () => void {
+  const options = { tag: data.tag, body, icon: notificationIcon, silent: true };
   try {
     const notification = new Notification(title, options);
     notification.onclick = () => {
       focus();
-      navigate(toChat(conversation));
+      navigate(url);
     };
-    shown.set(conversation, { seq: last.seq, close: () => notification.close() });
+    return () => notification.close();
   } catch {
     // On phones, only the service worker can show notifications. It also handles the click.
-    const data: PushPayload = { type: 'show', tag, conversation_id: conversation, seq: last.seq };
     void navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, { ...options, data }));
-    shown.set(conversation, { seq: last.seq, close: () => void closeNotifications((other) => other.tag === tag) });
+    return () => void closeNotifications((other) => other.tag === data.tag);
   }
 }
 

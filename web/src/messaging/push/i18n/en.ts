@@ -56,6 +56,7 @@ export const en = {
   sample: 'Preview',
   sampleSender: 'Maya',
   sampleText: 'See you at the harbor!',
+  newReply: 'New reply in a thread',
   newMessage: 'New message',
 };
 

@@ -57,5 +57,6 @@ export const ru: Strings = {
   sample: 'Предпросмотр',
   sampleSender: 'Майя',
   sampleText: 'Увидимся у причала!',
+  newReply: 'Новый ответ в обсуждении',
   newMessage: 'Новое сообщение',
 };

@@ -51,5 +51,6 @@ export const zh: Strings = {
   sample: '预览',
   sampleSender: '小雅',
   sampleText: '码头见！',
+  newReply: '话题中有新回复',
   newMessage: '新消息',
 };

@@ -1,0 +1,30 @@
+// English strings for the thread panels.
+
+export const en = {
+  thread: 'Thread',
+  root: 'First message',
+  showInChat: 'Show in chat',
+  follow: 'Follow thread',
+  followHint: 'Notifies you of new replies',
+  mute: 'Mute thread',
+  muteHint: 'Counts new replies, but notifies only of mentions',
+  unfollow: 'Unfollow thread',
+  notifications: {
+    FOLLOWING_UNSPECIFIED: 'Thread notifications: not following',
+    FOLLOWED: 'Thread notifications: following',
+    MUTED: 'Thread notifications: muted',
+  },
+  unavailable: 'This thread is not available',
+  unavailableWhy: 'Its first message was deleted, or you do not have access to it.',
+  offline: 'Threads need a connection',
+  offlineWhy: 'This one opens as soon as you are back online.',
+  commentsOff: 'Comments are turned off.',
+  cannotReply: 'You cannot reply in this thread.',
+  unsentText: 'Your unsent text',
+  encryptedNote: 'In an encrypted group, replies also appear in the chat.',
+  noThreads: 'No threads yet',
+  noThreadsHint: 'Open a message’s menu, and choose Reply in thread.',
+  older: 'Show older threads',
+};
+
+export type Strings = typeof en;

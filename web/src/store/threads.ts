@@ -1,0 +1,54 @@
+// The threads of groups and channels. An open thread is presented as a dialog, so that it can use a chat's message
+// list and composer.
+
+import { createThreads } from '@kith/sdk/core';
+import { messagesOf } from '@kith/sdk/log';
+import type { DialogInfo, GetThreadResponse } from '@kith/sdk/types';
+import { computed, effect, type ReadonlySignal } from '@preact/signals';
+import { core } from '../api/core.ts';
+import { route, threadRoots, toThread } from '../route.ts';
+import type { Dialog } from './dialog.ts';
+
+const { dialogs, log } = core.store;
+
+export const threads = createThreads(core);
+
+export const isThread = (d?: Dialog) => d?.info?.type === 'THREAD';
+
+/** hasThreads reports whether a chat's messages can have threads. */
+export const hasThreads = (d?: Dialog) => !d?.visitor && (d?.info?.type === 'GROUP' || d?.info?.type === 'CHANNEL');
+
+/** chatOf returns the group or channel of an opened thread. For any other conversation, it returns the argument. */
+export const chatOf = (conversation: number) => threadRoots.get(conversation)?.chat ?? conversation;
+
+const threadDialogs = new Map<number, ReadonlySignal<Dialog>>();
+
+/** threadDialog returns the dialog of an opened thread. */
+export const threadDialog = (thread: number) => threadDialogs.get(thread)?.value;
+
+/** openThread opens a message's thread, or refreshes the user's rights in it. */
+export async function openThread(chat: number, seq: number): Promise<GetThreadResponse> {
+  const opened = await threads.open(chat, seq);
+  const id = opened.thread!.thread_id!;
+  const rights = (opened.rights ?? []).filter((right) => right !== 'PIN' && (right !== 'SEND' || !opened.send_error));
+  const chatInfo = computed(() => dialogs.value.get(chat)?.info);
+  const info = computed((): DialogInfo => {
+    const { name, protected: isProtected } = chatInfo.value ?? {};
+    return { type: 'THREAD', name, protected: isProtected, custom_rights: { rights } };
+  });
+  const dialog = computed((): Dialog => {
+    const { read, unread } = threads.of(chat).get(seq) ?? {};
+    const last = messagesOf(log(id).value).at(-1);
+    return { conversation_id: id, info: info.value, state: { read, unread, head: last?.seq, last } };
+  });
+  threadRoots.set(id, { chat, seq });
+  threadDialogs.set(id, dialog);
+  return opened;
+}
+
+// Pushes and citations link to a thread as to a tribe's post, because they do not know the type of its chat.
+effect(() => {
+  if (route.value.at !== 'tribes') return;
+  const [chat = 0, seq, , reply] = route.value.path.map(Number);
+  if (seq && hasThreads(dialogs.value.get(chat))) location.replace(toThread(chat, seq, reply));
+});

@@ -1,0 +1,93 @@
+// Tests threads in groups, and comments in channels.
+
+import assert from 'node:assert/strict';
+import { browserTest } from './browser-test.mjs';
+import { createsGroup, fillsGroupForm, twoUsers } from './encryption-actions.mjs';
+import { until } from './fixture.mjs';
+
+/** threadOf returns the parts of the open thread's panel. */
+function threadOf({ page }, name = 'Thread') {
+  const panel = page.getByRole('region', { name, exact: true });
+  const field = panel.getByRole('textbox', { name: 'Reply in thread' });
+  return {
+    panel,
+    field,
+    sees: (text) => panel.getByRole('log').getByText(text, { exact: true }).waitFor(),
+    async writes(text) {
+      await field.fill(text);
+      await field.press('Enter');
+    },
+  };
+}
+
+const threadId = async (user, conversation_id, seq) =>
+  (await user.call('Threads.Open', { conversation_id, seq })).thread.thread_id;
+
+browserTest('a thread has its own replies and unread count, and keeps a draft when it is deleted', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const club = await fixture.group('Club', bob, ann);
+  const root = await bob.says(club, 'Where shall we eat?');
+  const thread = threadOf(ann);
+  await ann.opens('Club');
+  await ann.field.fill('Good morning');
+  await ann.chooses('Reply in thread', 'Where shall we eat?');
+  await thread.writes('By the pier');
+  await ann.log.getByRole('link', { name: '1 reply' }).waitFor();
+  assert.equal(await ann.log.getByText('By the pier').count(), 0);
+  assert.equal(await ann.field.inputValue(), 'Good morning');
+
+  const id = await threadId(bob, club, root);
+  await bob.says(id, 'Too windy');
+  await thread.sees('Too windy');
+  await until(undefined, async () => (await ann.call('Threads.List', { conversation_id: club })).threads[0].unread);
+  await thread.field.fill('Then the noodle');
+  await thread.field.press('Escape');
+  await bob.says(id, 'Indoors, please');
+  await ann.log.getByRole('link', { name: /3 replies.*1 unread/ }).waitFor();
+  await ann.row('Club').getByRole('img', { name: 'New replies in 1 thread' }).waitFor();
+
+  await ann.page.reload();
+  await ann.page.getByRole('link', { name: /^New replies in 1 thread/ }).click();
+  await thread.sees('Indoors, please');
+  await ann.row('Club').getByRole('img', { name: 'New replies' }).waitFor({ state: 'detached' });
+  await thread.field.pressSequentially(' bar');
+  await bob.call('Messages.Revoke', { conversation_id: club, seq: root });
+  await thread.panel.getByText('This thread is not available').waitFor();
+  assert.equal(
+    await thread.panel.getByRole('textbox', { name: 'Your unsent text' }).inputValue(),
+    'Then the noodle bar',
+  );
+});
+
+browserTest('an admin turns on comments, and a subscriber comments on a post', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const { conversation_id } = await bob.call('Channels.Create', { request_id: 'news', name: 'News', public: true });
+  await ann.call('Groups.Join', { conversation_id });
+  const post = await bob.says(conversation_id, 'The ferry is late');
+  await ann.opens('News');
+  await bob.call('Channels.Change', { conversation_id, comments: true });
+  await ann.log.getByRole('link', { name: 'Leave a comment' }).click();
+  const comments = threadOf(ann, 'Comments');
+  await comments.writes('By how much?');
+  await bob.says(await threadId(bob, conversation_id, post), 'Ten minutes');
+  await comments.sees('Ten minutes');
+  await ann.log.getByRole('link', { name: '2 comments' }).waitFor();
+  await bob.call('Channels.Change', { conversation_id, comments: false });
+  await comments.panel.getByText('Comments are turned off.').waitFor();
+});
+
+browserTest('an encrypted group shows a chain of replies as a thread', async (fixture) => {
+  const [ann, bob] = await twoUsers(fixture);
+  await fillsGroupForm(ann, 'Flat');
+  await createsGroup(ann, bob);
+  await bob.opens('Flat');
+  await ann.writes('Who has the key?');
+  await bob.chooses('Reply in thread', 'Who has the key?');
+  await threadOf(bob).writes('I do');
+  await ann.answers('I do', 'Bring it along');
+  await ann.writes('Another subject');
+  await threadOf(bob).sees('Bring it along');
+  await bob.sees('Another subject');
+  await bob.log.getByRole('link', { name: '2 replies' }).waitFor();
+  assert.equal(await threadOf(bob).panel.getByText('Another subject').count(), 0);
+});
