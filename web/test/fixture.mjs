@@ -337,7 +337,7 @@ class Person {
   }
 
   async answers(text, words) {
-    await this.chooses('Reply', text);
+    await this.chooses(/^Reply$/, text);
     await this.writes(words);
   }
 
