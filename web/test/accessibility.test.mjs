@@ -55,7 +55,7 @@ for (const colorScheme of ['light', 'dark']) {
       await page.keyboard.press('Escape');
     };
     await ann.log.getByText('hello').click({ button: 'right' });
-    await page.getByRole('menuitem', { name: 'Reply' }).waitFor();
+    await page.getByRole('menuitem', { name: 'Reply', exact: true }).waitFor();
     await look('the menu of a message');
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByRole('menuitem', { name: 'Poll' }).click();
@@ -226,7 +226,7 @@ browserTest('one reacts, votes, forwards and pins by keyboard alone', async (fix
   await ann.sees('shall we?');
   await toMessage(ann);
   await keyboard.press('Enter');
-  await hasFocus(ann.page.getByRole('menuitem', { name: 'Reply' }));
+  await hasFocus(ann.page.getByRole('menuitem', { name: 'Reply', exact: true }));
   await keyboard.press('ArrowUp');
   await keyboard.press('ArrowRight');
   await keyboard.press('Enter');

@@ -55,7 +55,7 @@ browserTest('a reply to a message that is deleted meanwhile is sent without the 
   ann.link.restore();
   await until('too late', async () => (await bob.call('Dialogs.List')).dialogs[0].state.last.body.content.text.text);
 
-  await ann.chooses('Reply', 'second');
+  await ann.chooses(/^Reply$/, 'second');
   await ann.page.getByText('Reply to Bob').waitFor();
   await bob.call('Messages.Revoke', { conversation_id: talk, seq: second });
   await ann.page.getByText('Reply to Bob').waitFor({ state: 'detached' });

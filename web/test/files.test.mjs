@@ -85,7 +85,7 @@ browserTest(
     ];
     const seq = await bob.says(talk, 'How was it?');
     await ann.opens('Bob');
-    await ann.chooses('Reply', 'How was it?');
+    await ann.chooses(/^Reply$/, 'How was it?');
     await ann.begins('Like a mirror');
     await attaches(ann, dawn);
     await sends(ann);
@@ -513,7 +513,7 @@ browserTest('files: an image that opens once does so once, and its sender does n
   await bob.page.reload();
   await bob.sees('No longer available');
   await ann.log.getByText('View once').click({ button: 'right' });
-  await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
+  await ann.page.getByRole('menuitem', { name: 'Reply', exact: true }).waitFor();
   assert.equal(await ann.page.getByRole('menuitem', { name: /Forward|Edit/ }).count(), 0);
   assert.deepEqual(await widths(ann.log), []);
 });

@@ -49,7 +49,7 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   await until('All|News|Music1 unread', tabNames);
   await tabs.last().click();
   await ann.row('Saved Messages').waitFor();
-  assert.equal(await ann.chats.getByRole('link').count(), 2);
+  assert.equal(await ann.chats.getByRole('listitem').count(), 2);
   await fixture.screenshot(ann, 'folder-tabs');
 
   await ann.row('Choir').click({ button: 'right' });

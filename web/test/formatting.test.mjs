@@ -67,7 +67,7 @@ browserTest('formatting is typed, chosen on a phone, sent offline and edited', a
   await button(ann, 'Show spoiler').waitFor();
   await ann.row('Bob').getByText('It was ░').waitFor();
   await button(ann, 'Show spoiler').click({ button: 'right' });
-  await ann.page.getByRole('menuitem', { name: 'Reply' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Reply', exact: true }).click();
   await ann.writes('No way');
   await bob.sees('No way');
   assert.doesNotMatch(await ann.page.locator('body').innerText(), /butler/);

@@ -42,7 +42,7 @@ browserTest(
     await bob.page.getByRole('switch', { name: 'Restrict forwarding' }).check();
     await ann.page.getByText('Forwarding is restricted in this chat').waitFor();
     await ann.log.getByText('a secret').click({ button: 'right' });
-    await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
+    await ann.page.getByRole('menuitem', { name: 'Reply', exact: true }).waitFor();
     await until(0, () => ann.page.getByRole('menuitem', { name: /Forward|Copy/ }).count());
     await ann.page.keyboard.press('Escape');
     await bob.page.getByRole('switch', { name: 'Restrict forwarding' }).uncheck();

@@ -81,7 +81,7 @@ browserTest('reading: hovering, a swipe and a double tap reply and react', async
   await button(page, 'React with 👍').click();
   await button(ann.log, '👍, 1').waitFor();
   await message.hover();
-  await button(page, 'Reply').click();
+  await button(page, /^Reply$/).click();
   await button(page, 'Cancel').click();
 
   const { x, y } = await message.boundingBox();

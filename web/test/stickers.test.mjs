@@ -95,7 +95,7 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
   await stickersIn(bob.log, '👋 Sticker').click({ button: 'right' });
   await click(bob.page, 'React with ❤️');
   await stickersIn(bob.log, '👋 Sticker').click({ button: 'right' });
-  await bob.page.getByRole('menuitem', { name: 'Reply' }).click();
+  await bob.page.getByRole('menuitem', { name: 'Reply', exact: true }).click();
 
   // The reply waits in the outbox while Bob is offline.
   await opensPanel(bob, 'Stickers');
