@@ -1,6 +1,6 @@
 // App entry point: loads the language, restores the session and renders the current route.
 
-import { computed } from '@preact/signals';
+import { computed, effect } from '@preact/signals';
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './ui/kith.css';
@@ -35,7 +35,18 @@ import { unreadPersonNotices } from './store/person-notices.ts';
 import { incomingFriendRequests } from './store/pending-friends.ts';
 import './ui/appearance.ts';
 import './identity/legal/export-state.ts';
-import { readRoute, route, toAsk, toLastChat, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
+import {
+  readRoute,
+  route,
+  toAsk,
+  toLastChat,
+  toNearby,
+  toPerson,
+  toSettings,
+  toStaff,
+  toThread,
+  toTribe,
+} from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { startSession } from './identity/accounts/start-session.ts';
@@ -43,6 +54,7 @@ import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18
 import { unreadNotices } from './store/tribe-activity.ts';
 import { appName, showUnreadCount } from './store/branding.ts';
 import { hasAskTab, hasTribesTab } from './store/features.ts';
+import { hasThreads } from './store/threads.ts';
 import { trackActivePane } from './ui/keyboard.ts';
 
 /** True once the server reports that Nearby is disabled. The Nearby route then shows the chat list. */
@@ -291,6 +303,13 @@ async function followLink(back?: string): Promise<boolean> {
   return false;
 }
 
+/** Pushes and citations link to a thread as to a tribe's post, because they do not know the type of its chat. */
+function redirectToThread() {
+  if (route.value.at !== 'tribes') return;
+  const [chat = 0, seq, , reply] = route.value.path.map(Number);
+  if (seq && hasThreads(dialogs.value.get(chat))) location.replace(toThread(chat, seq, reply));
+}
+
 async function begin() {
   await setLanguage(preferredLanguage());
   if (inPortal) return (await import('./platform/portal/entry.ts')).startPortal();
@@ -305,6 +324,7 @@ async function begin() {
 
 ignoreImeKeys();
 trackActivePane();
+effect(redirectToThread);
 listenForLongPress();
 closeSheetOnBack();
 unlockAudio();

@@ -1,6 +1,7 @@
 // Hash-based routing: parses the URL fragment and builds links to screens.
 
 import { signal } from '@preact/signals';
+import { threads } from './store/threads.ts';
 
 export type Route =
   | { at: 'chats'; stickers?: string; scanned?: string[] } // See e2ee/encryption/links.tsx.
@@ -69,12 +70,9 @@ addEventListener('click', (e) => {
   if ((e.target as Element).closest('a')?.href === location.href) readRoute();
 }); // Links to the current URL fire no hashchange, but must still jump to their message.
 
-/** threadRoots has the chat and the root of each thread that the user has opened, by the thread's ID. */
-export const threadRoots = new Map<number, { chat: number; seq: number }>();
-
 /** toChat returns the URL of a conversation, or of a message or panel in it. The conversation can be an opened thread. */
 export function toChat(conversation: number, further?: number | 'details' | 'files' | 'threads' | 'room'): string {
-  const root = threadRoots.get(conversation);
+  const root = threads.rootOf(conversation);
   if (root) return toThread(root.chat, root.seq, Number(further));
   return `#/c/${conversation}${further ? `/${further}` : ''}`;
 }

@@ -565,7 +565,8 @@ for (const [view, [town, settings]] of Object.entries({
       await ann.passes(0);
       return page.getByRole('button', { name: 'Bob' }).count();
     });
-    await page.getByRole('img', { name: /1 (km|км)/ }).waitFor();
+    const hasMap = page.viewportSize().width > 760; // A phone shows the map only under Places.
+    if (hasMap) await page.getByRole('img', { name: /1 (km|км)/ }).waitFor();
     assert.deepEqual(
       { hidden, consent, shown: await page.evaluate(accessibilityViolations) },
       { hidden: [], consent: [], shown: [] },

@@ -7,7 +7,7 @@ import { perConversation } from './per-conversation.ts';
 import { pending, enqueue } from './outbox.ts';
 import { load, save } from './persist.ts';
 import { updateDialog, dialog } from './state.ts';
-import { threadRoots } from '../route.ts';
+import { threads } from './threads.ts';
 
 /**
  * maxTextLength is the server's limit for message text. Longer drafts are not synced, and are sent as
@@ -61,7 +61,7 @@ export function saveDraft(conversation: number) {
   const here = begun(conversation);
   const draft = here.value;
   if (!draft || !dialog(conversation)) return;
-  const root = threadRoots.get(conversation);
+  const root = threads.rootOf(conversation);
   if (root) return saveThreadDraft({ ...draft, ...root, thread: conversation });
   const { text = '', entities, reply_seq } = draft;
   if (text.length > maxTextLength || inlineQueryPattern.test(text)) return;

@@ -4,9 +4,8 @@
 import { createThreads } from '@kith/sdk/core';
 import { messagesOf } from '@kith/sdk/log';
 import type { DialogInfo, GetThreadResponse } from '@kith/sdk/types';
-import { computed, effect, type ReadonlySignal } from '@preact/signals';
+import { computed, type ReadonlySignal } from '@preact/signals';
 import { core } from '../api/core.ts';
-import { route, threadRoots, toThread } from '../route.ts';
 import type { Dialog } from './dialog.ts';
 
 const { dialogs, log } = core.store;
@@ -19,7 +18,7 @@ export const isThread = (d?: Dialog) => d?.info?.type === 'THREAD';
 export const hasThreads = (d?: Dialog) => !d?.visitor && (d?.info?.type === 'GROUP' || d?.info?.type === 'CHANNEL');
 
 /** chatOf returns the group or channel of an opened thread. For any other conversation, it returns the argument. */
-export const chatOf = (conversation: number) => threadRoots.get(conversation)?.chat ?? conversation;
+export const chatOf = (conversation: number) => threads.rootOf(conversation)?.chat ?? conversation;
 
 const threadDialogs = new Map<number, ReadonlySignal<Dialog>>();
 
@@ -41,14 +40,6 @@ export async function openThread(chat: number, seq: number): Promise<GetThreadRe
     const last = messagesOf(log(id).value).at(-1);
     return { conversation_id: id, info: info.value, state: { read, unread, head: last?.seq, last } };
   });
-  threadRoots.set(id, { chat, seq });
   threadDialogs.set(id, dialog);
   return opened;
 }
-
-// Pushes and citations link to a thread as to a tribe's post, because they do not know the type of its chat.
-effect(() => {
-  if (route.value.at !== 'tribes') return;
-  const [chat = 0, seq, , reply] = route.value.path.map(Number);
-  if (seq && hasThreads(dialogs.value.get(chat))) location.replace(toThread(chat, seq, reply));
-});

@@ -11,11 +11,9 @@ import { navigate, toChat } from '../../route.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
-import { rovingTabIndex } from '../../ui/keyboard.ts';
-import {} from './state.ts';
+import { composerField, rovingTabIndex } from '../../ui/keyboard.ts';
 import { strings } from './strings.ts';
 import { Thumbnail } from './thumbnail.tsx';
-import { composerField } from '../../ui/keyboard.ts';
 
 /** How long a query must stay unchanged before it is sent, in ms. */
 const debounceMs = 300;

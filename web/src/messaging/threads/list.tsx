@@ -9,6 +9,7 @@ import { toChat, toThread } from '../../route.ts';
 import { hasPosts, type Dialog } from '../../store/dialog.ts';
 import { threads } from '../../store/threads.ts';
 import { titleOf } from '../../store/titles.ts';
+import { ChatAvatar, PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { SidePanel } from '../../ui/side-panel.tsx';
@@ -59,6 +60,7 @@ function ThreadRow({ dialog: d, item }: { dialog: Dialog; item: ThreadItem }) {
   return (
     <li>
       <a href={toThread(d.conversation_id!, item.seq!)} data-item tabIndex={-1}>
+        {item.root!.by ? <PersonAvatar id={item.root!.by} /> : <ChatAvatar dialog={d} />}
         <span class="two-line">
           <span>
             <b class="name truncate" dir="auto">

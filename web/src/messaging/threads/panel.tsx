@@ -121,10 +121,9 @@ function FollowButton({ chat, seq, following }: Props & { following?: ThreadItem
       following !== 'FOLLOWED' && {
         icon: 'bell',
         name: strings.follow,
-        hint: strings.followHint,
         act: set('FOLLOWED'),
       },
-      following !== 'MUTED' && { icon: 'quiet', name: strings.mute, hint: strings.muteHint, act: set('MUTED') },
+      following !== 'MUTED' && { icon: 'quiet', name: strings.mute, act: set('MUTED') },
       Boolean(following) && { icon: 'minus', name: strings.unfollow, act: set('FOLLOWING_UNSPECIFIED') },
     ]);
   return (

@@ -5,9 +5,7 @@ export const en = {
   root: 'First message',
   showInChat: 'Show in chat',
   follow: 'Follow thread',
-  followHint: 'Notifies you of new replies',
   mute: 'Mute thread',
-  muteHint: 'Counts new replies, but notifies only of mentions',
   unfollow: 'Unfollow thread',
   notifications: {
     FOLLOWING_UNSPECIFIED: 'Thread notifications: not following',

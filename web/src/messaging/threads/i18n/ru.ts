@@ -7,9 +7,7 @@ export const ru: Strings = {
   root: 'Первое сообщение',
   showInChat: 'Показать в чате',
   follow: 'Следить за обсуждением',
-  followHint: 'Уведомлять о новых ответах',
   mute: 'Без уведомлений',
-  muteHint: 'Считать новые ответы, но уведомлять только об упоминаниях',
   unfollow: 'Не следить',
   notifications: {
     FOLLOWING_UNSPECIFIED: 'Уведомления об ответах: вы не следите',

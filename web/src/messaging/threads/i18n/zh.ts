@@ -7,9 +7,7 @@ export const zh: Strings = {
   root: '首条消息',
   showInChat: '在聊天中查看',
   follow: '关注话题',
-  followHint: '有新回复时通知你',
   mute: '话题免打扰',
-  muteHint: '统计新回复，但只在提到你时通知',
   unfollow: '取消关注',
   notifications: {
     FOLLOWING_UNSPECIFIED: '话题通知：未关注',
