@@ -1370,7 +1370,9 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\bAnnounce\x12\x1e.kith.v1.AnnounceThreadRequest\x1a\x1f.kith.v1.AnnounceThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"NotifyPage\x12\x1f.kith.v1.NotifyFollowersRequest\x1a .kith.v1.NotifyFollowersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\xab\x02\xaa\xb6\x18%\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x88\x03\xaa\xb6\x18$\n" +
+	"\ain chat\x1a\vв чате\"\f在聊天中\xaa\xb6\x181\n" +
+	"\x05muted\x1a\x1dбез уведомлений\"\t免打扰\xaa\xb6\x18%\n" +
 	"\tfollowing\x1a\x10подписка\"\x06关注\xaa\xb6\x18\xed\x01\n" +
 	"7to notify you of replies in the threads that you follow\x1a}чтобы сообщать вам об ответах в обсуждениях, на которые вы подписаны\"3用于在你关注的话题有新回复时通知你Z\x0ekith/actors/pbb\x06proto3"
 

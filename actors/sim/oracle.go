@@ -288,7 +288,7 @@ func (t *conversationModel) mayRead(user string, seq uint64) bool {
 // comments.
 func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
 	if t.posts.post != 0 {
-		return t.mayReadThread(user) || seq <= t.posts.wrote[user]
+		return t.mayReadThread(user) || seq <= t.ownRangeEnd(user)
 	}
 	return t.inMembership(user, seq) || t.visits(user, seq)
 }
@@ -305,6 +305,12 @@ func (t *conversationModel) inMembership(user string, seq uint64) bool {
 
 // lastReadable returns the last seq that the user may read.
 func (o *oracle) lastReadable(t *conversationModel, user string) uint64 {
+	if t.isChatThread() && t.mayReadThread(user) {
+		return o.logs[t.ref]
+	}
+	if t.isChatThread() {
+		return t.ownRangeEnd(user)
+	}
 	for _, in := range slices.Backward(t.members[user]) {
 		switch {
 		case in.from > o.logs[t.ref] || in.through != 0 && in.through < in.from: // The interval contains no events.
@@ -535,7 +541,7 @@ func (o *oracle) checkMessage(t *conversationModel, user string, seq uint64, bod
 func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page entity.Page) string {
 	t := o.conversation(ref)
 	last := o.lastReadable(t, user)
-	if t.posts.post != 0 && t.posts.parent.hasPosts() && len(page.Events) > 0 {
+	if t.posts.post != 0 && !t.isChatThread() && len(page.Events) > 0 {
 		return "contains comments, which must only be fetched on demand"
 	}
 	if page.Err != nil {
@@ -551,7 +557,8 @@ func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page ent
 		}
 		if hole, ok := e.Body.(*pb.Hole); ok {
 			for seq := at + 1; seq <= e.Seq; seq++ {
-				if t.mayRead(user, seq) && !t.expired[seq] {
+				hasUnknownAuthor := t.isChatThread() && t.messages[seq] == nil // A thread hides events by their author.
+				if t.mayRead(user, seq) && !t.expired[seq] && !hasUnknownAuthor {
 					return fmt.Sprintf("a hole covers event %d, which they may read", seq)
 				}
 			}

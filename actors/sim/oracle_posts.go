@@ -281,10 +281,23 @@ func (t *conversationModel) mayReadComments(user string, seq uint64) bool {
 	return t.mayReadPost(user, seq) && (t.isMember(user) || t.audienceKind(seq) == pb.Readers_PUBLIC && t.mayReadPublic(user))
 }
 
+// isChatThread reports whether this is a thread of a group or channel.
+func (t *conversationModel) isChatThread() bool {
+	return t.posts.post != 0 && !t.posts.parent.hasPosts()
+}
+
+// ownRangeEnd returns the last seq that a user keeps in a thread after losing access to it.
+func (t *conversationModel) ownRangeEnd(user string) uint64 {
+	if t.numbers[user] == 0 {
+		return t.posts.wrote[user]
+	}
+	return max(1, t.posts.wrote[user]) // A follower has at least the event that opened the thread.
+}
+
 // mayReadThread reports whether a user may read the comments in this thread.
 func (t *conversationModel) mayReadThread(user string) bool {
 	parent := t.posts.parent
-	if !parent.hasPosts() {
+	if t.isChatThread() {
 		return t.dissolved == 0 && parent.mayReadReplies(user, t.posts.post)
 	}
 	return t.dissolved == 0 && parent.mayReadComments(user, t.posts.post)

@@ -80,13 +80,21 @@ export function toChat(conversation: number, further?: number | 'details' | 'fil
 export const toThread = (chat: number, seq: number, reply?: number) =>
   reply ? toComment(toChat(chat, seq), reply) : `${toChat(chat, seq)}/thread`;
 let lastChat: number | undefined;
+const openThreads = new Map<number, number | undefined>();
 route.subscribe((at) => {
+  if (at.at === 'chat') openThreads.set(at.conversation, at.thread);
   if (at.at === 'chat') lastChat = at.link ? undefined : at.conversation;
   else if (['chats', 'public', 'invite'].includes(at.at)) lastChat = undefined;
 });
 
+/** toChatAsLeft returns the URL of a chat, with the thread that was open when the user left it. */
+export function toChatAsLeft(chat: number): string {
+  const root = openThreads.get(chat);
+  return root ? toThread(chat, root) : toChat(chat);
+}
+
 /** toLastChat returns the URL of the chat that was open when the user left the Chats tab, or else of the list. */
-export const toLastChat = () => (lastChat ? toChat(lastChat) : '#/');
+export const toLastChat = () => (lastChat ? toChatAsLeft(lastChat) : '#/');
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 /** toUsername returns the URL of the user or public chat with a username. */
 export const toUsername = (username: string) => `#/@${username}`;

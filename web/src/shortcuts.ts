@@ -1,7 +1,7 @@
 // Global keyboard shortcuts. Components handle their own keys; app/settings/shortcuts.tsx shows the full list.
 
 import { openShortcuts } from './components/loaders/profiles.tsx';
-import { navigate, route, toAsk, toChat, toStaff, toTribe } from './route.ts';
+import { navigate, route, toAsk, toChat, toChatAsLeft, toStaff, toTribe } from './route.ts';
 import { showsResults, focusSearch } from './store/search.ts';
 import { chats } from './store/state.ts';
 import { acceptsText, redirectTyping } from './ui/keyboard.ts';
@@ -46,7 +46,7 @@ function step(by: 1 | -1) {
         ? -1
         : chats.value.length;
   const next = chats.value[now + by];
-  if (next) navigate(toChat(next.conversation_id!));
+  if (next) navigate(toChatAsLeft(next.conversation_id!));
 }
 
 /**

@@ -50,6 +50,11 @@ browserTest('a thread has its own replies and unread count, and keeps a draft wh
   await ann.page.getByRole('link', { name: /^New replies in 1 thread/ }).click();
   await thread.sees('Indoors, please');
   await ann.row('Club').getByRole('img', { name: 'New replies' }).waitFor({ state: 'detached' });
+  await thread.field.press('Escape');
+  await ann.page.keyboard.press('Control+f');
+  await ann.page.getByRole('search').getByRole('searchbox', { name: 'Search in this chat' }).fill('windy');
+  await thread.sees('Too windy');
+  await thread.field.click();
   await thread.field.pressSequentially(' bar');
   await bob.call('Messages.Revoke', { conversation_id: club, seq: root });
   await thread.panel.getByText('This thread is not available').waitFor();
@@ -89,5 +94,18 @@ browserTest('an encrypted group shows a chain of replies as a thread', async (fi
   await threadOf(bob).sees('Bring it along');
   await bob.sees('Another subject');
   await bob.log.getByRole('link', { name: '2 replies' }).waitFor();
-  assert.equal(await threadOf(bob).panel.getByText('Another subject').count(), 0);
+
+  // A reply to another message is written in the chat, and stays out of the thread.
+  await bob.answers('Another subject', 'Go on');
+  await ann.log.getByRole('link', { name: '1 reply' }).waitFor();
+  assert.equal(
+    await threadOf(bob)
+      .panel.getByText(/Another subject|Go on/)
+      .count(),
+    0,
+  );
+  await threadOf(bob).panel.getByRole('button', { name: 'Reply in thread' }).click();
+  await threadOf(bob).writes('Will do');
+  await threadOf(bob).writes('At six');
+  await ann.log.getByRole('link', { name: '4 replies' }).waitFor();
 });

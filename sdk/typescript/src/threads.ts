@@ -4,7 +4,7 @@ import { effect, signal, untracked, type Signal } from '@preact/signals-core';
 import type { Core } from './core.ts';
 import { canBeUnread } from './dialog.ts';
 import type { KithError } from './errors.ts';
-import { beginsAfter, hides, messagesOf } from './log.ts';
+import { beginsAfter, hides, lastSeq, messagesOf } from './log.ts';
 import type { SyncEvent } from './sync.ts';
 import type { Events, ThreadItem } from './types.ts';
 
@@ -189,7 +189,10 @@ export function createThreads(core: Core) {
   let cancelSending: (() => void) | undefined;
 
   /** markRead advances the read marker of a thread that has been opened. It reports whether the marker moved. */
-  function markRead(threadId: number, through: number): boolean {
+  function markRead(threadId: number, seq: number): boolean {
+    const log = store.log(threadId).peek();
+    const isLatest = messagesOf(log).at(-1)?.seq === seq;
+    const through = isLatest ? lastSeq(log)! : seq; // Later replies are hidden from the user, but count as unread.
     const root = roots.get(threadId);
     const item = root && stateOf(root.chat).bySeq.peek().get(root.seq);
     if (!item || through <= (item.read ?? 0)) return false;

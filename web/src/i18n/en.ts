@@ -122,6 +122,7 @@ export const en = {
   threads: 'Threads',
   replies: 'Replies',
   noReplies: 'No replies yet',
+  replyNotSent: 'A reply in a thread was not sent',
   replyInThread: 'Reply in thread',
   replyCount: plural('en', { one: '# reply', other: '# replies' }),
   comments: 'Comments',

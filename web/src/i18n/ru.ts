@@ -124,6 +124,7 @@ export const ru: Text = {
   threads: 'Обсуждения',
   replies: 'Ответы',
   noReplies: 'Ответов пока нет',
+  replyNotSent: 'Ответ в обсуждении не отправлен',
   replyInThread: 'Ответить в обсуждении',
   replyCount: forms('# ответ', '# ответа', '# ответов'),
   comments: 'Комментарии',

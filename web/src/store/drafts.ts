@@ -39,6 +39,12 @@ void load<ThreadDraft>('thread-draft:').then((stored) => {
 export const threadDraft = (chat: number, seq: number) =>
   [...threadDrafts.value.values()].find((draft) => draft.chat === chat && draft.seq === seq);
 
+/** failedThreads returns the roots of a chat's threads in which a reply could not be sent. */
+export const failedThreads = (chat: number) =>
+  [...threadDrafts.value.values()]
+    .filter((draft) => draft.chat === chat && pending('Messages.Send', draft.thread).some((s) => s.error))
+    .map((draft) => draft.seq);
+
 function saveThreadDraft(draft: ThreadDraft) {
   threadDrafts.value = new Map(threadDrafts.value).set(draft.thread, draft);
   begun(draft.thread).value = undefined;

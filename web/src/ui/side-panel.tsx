@@ -36,7 +36,8 @@ export function SidePanel({ title, subtitle, label = title, up, nested, actions,
   const panel = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement;
-    if (!panel.current!.contains(opener)) panel.current!.querySelector('a')!.focus();
+    const isStepping = opener.closest('[role=search]') && !isNarrow.value; // The user steps through search results.
+    if (!panel.current!.contains(opener) && !isStepping) panel.current!.querySelector('a')!.focus();
     openPanels.value++;
     return () => {
       openPanels.value--;
@@ -66,5 +67,6 @@ export function SidePanel({ title, subtitle, label = title, up, nested, actions,
 }
 
 function restoreFocus(opener: HTMLElement) {
-  if (document.activeElement === document.body) opener.focus({ preventScroll: true });
+  const target = opener.isConnected ? opener : document.querySelector<HTMLElement>('[role=log]');
+  if (document.activeElement === document.body) target?.focus({ preventScroll: true });
 }

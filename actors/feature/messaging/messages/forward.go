@@ -190,7 +190,7 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 	switch {
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(seq)
-	case conversation.IsStubbed(v, seq) || sent.Content.GetPost() != nil:
+	case conversation.IsStubbed(v, seq) && !conversation.IsChatThread(v) || sent.Content.GetPost() != nil:
 		return nil, errPostNotForwardable
 	case wasCleared(v, seq):
 		return nil, errClearedMessageNotForwardable.With(seq)

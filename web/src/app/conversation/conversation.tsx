@@ -33,7 +33,7 @@ import { Composer } from '../../messaging/messages/composer.tsx';
 import { History } from '../../messaging/messages/history.tsx';
 import { fetchScheduled, countScheduled, scheduledIn } from '../../messaging/messages/schedule.ts';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
-import { UnreadThreadsBar } from '../../messaging/messages/thread-link.tsx';
+import { composesInThread, ThreadsBar } from '../../messaging/messages/thread-link.tsx';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const title = titleOf(d);
@@ -46,7 +46,6 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const hasEnded = block?.reason === 'closed' || isRefused(conversation);
   const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
   const openThread = route.value.at === 'chat' ? route.value.thread : undefined;
-  const writesInThread = encrypted && Boolean(openThread); // The panel has the composer, because the two share one draft.
   useOnlineCount(d);
   useEffect(() => markUnread(d, false), []);
   return (
@@ -87,7 +86,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <Lazy load={loadChatCalls} name="JoinCallBar" props={{ dialog: d }} quiet />
       )}
       {!encrypted && <PinnedBar conversation={conversation} />}
-      <UnreadThreadsBar chat={conversation} open={openThread} />
+      <ThreadsBar chat={conversation} open={openThread} />
       {d.info?.username && (
         <p class="chat-notice small soft" role="status">
           <Icon name="globe" small />
@@ -142,7 +141,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         />
       ) : d.side === 'CLOSED' ||
         unusable ||
-        writesInThread ||
+        composesInThread(conversation).value ||
         (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer && person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : isBot(d.peer) && !d.state?.last ? (

@@ -32,7 +32,7 @@ import { remembered, useScrollMemory } from '../../ui/remembered.ts';
 import { openSheet } from '../../ui/sheet.tsx';
 import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { truncate } from '../../components/text/preview.ts';
-import { navigate, route, toAsk, toChat } from '../../route.ts';
+import { navigate, route, toAsk, toChat, toChatAsLeft } from '../../route.ts';
 import { showsResults, endSearch, filtered, filters, searching, searchText } from '../../store/search.ts';
 import { formatShortTime, formatNumber, t } from '../../i18n/index.ts';
 import { hasAll, wordsOf } from '../../i18n/search.ts';
@@ -298,7 +298,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
   const last = d.state?.last as Message | undefined;
   return (
     <a
-      href={toChat(d.conversation_id!)}
+      href={(here ? toChat : toChatAsLeft)(d.conversation_id!)}
       aria-current={here ? 'true' : undefined}
       data-item
       tabIndex={-1}

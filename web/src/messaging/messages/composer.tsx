@@ -172,7 +172,8 @@ export function Composer({ dialog: d, asks, root }: Props) {
   }, [text, conversation]);
   useLayoutEffect(() => () => saveDraft(conversation), [conversation]);
   useEffect(() => {
-    focusComposer();
+    const isStepping = inThread && document.activeElement?.closest('[role=search]'); // Enter must go to the next result.
+    if (!isStepping) focusComposer();
   }, []);
 
   /** put sets the text and caret position programmatically. */

@@ -5,6 +5,7 @@ import type { FoundMessage } from '@kith/sdk/types';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { debounceMs } from '../../i18n/search.ts';
+import { navigate, toThread } from '../../route.ts';
 import { chatSearch } from '../../store/chat-search.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { perConversation } from '../../store/per-conversation.ts';
@@ -153,7 +154,8 @@ async function step(conversation: number, by: number) {
   if (currentQuery() !== query || (state.value !== before && state.value?.query === query)) return; // Superseded.
   const hit = next.hits[wanted];
   state.value = hit ? { ...next, index: wanted } : next;
-  if (hit) openViews.get(conversation)?.jump(hit.seq!);
+  if (hit?.comment) navigate(toThread(conversation, hit.seq!, hit.comment));
+  else if (hit) openViews.get(conversation)?.jump(hit.seq!);
 }
 
 /** fetchHits keeps the query of an encrypted chat on the device. */
@@ -161,7 +163,7 @@ async function fetchHits(conversation_id: number, words: string, cursor: string)
   if (isEncrypted(conversation_id))
     return { found: await searchDevice(words, { within: conversation_id }), cursor: '' };
   const page = await call('Search.Within', { conversation_id, filter: { words }, cursor, limit: pageSize });
-  return { found: page.found?.filter((hit) => !hit.comment), cursor: page.cursor };
+  return { found: page.found, cursor: page.cursor };
 }
 
 const dropDeletedHits = (conversation: number) =>

@@ -5,17 +5,22 @@ import { messagesOf, type Log, type Message } from '@kith/sdk/log';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { toThread } from '../../route.ts';
 import { hasPosts, type Dialog } from '../../store/dialog.ts';
-import { threadDraft } from '../../store/drafts.ts';
+import { failedThreads, threadDraft } from '../../store/drafts.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { pending } from '../../store/outbox.ts';
 import { perConversation } from '../../store/per-conversation.ts';
 import { hasThreads, threads } from '../../store/threads.ts';
-import { unreadThreads } from '../../store/tribe-activity.ts';
+import { activity, unreadThreads } from '../../store/tribe-activity.ts';
+import { onEvent } from '../../store/sync.ts';
 import { Icon } from '../../ui/icons.tsx';
+import { removes } from '../search/hits.ts';
 import { countReplies } from './reply-chains.ts';
 
 /** The reply counts in an encrypted group, by the root's seq. */
 const localCounts = perConversation<ReadonlyMap<number, number>>(new Map());
+
+/** composesInThread is true while an encrypted group's one composer is in the thread panel. */
+export const composesInThread = perConversation(false);
 
 /** useThreadCounts keeps the reply counts of the rendered messages up to date. `atEnd` adds any newer messages. */
 export function useThreadCounts(d: Dialog, log: Log, rows: Message[], atEnd: boolean) {
@@ -56,14 +61,26 @@ export function ThreadLink({ dialog: d, seq }: { dialog: Dialog; seq: number }) 
   );
 }
 
-/** UnreadThreadsBar opens the thread that has waited longest. It omits the thread of `open`, which is on screen. */
-export function UnreadThreadsBar({ chat, open }: { chat: number; open?: number }) {
+/**
+ * ThreadsBar leads to a thread with a failed reply, or else to the unread thread that has waited longest. It omits
+ * the thread of `open`, which is on screen.
+ */
+export function ThreadsBar({ chat, open }: { chat: number; open?: number }) {
+  const failed = failedThreads(chat).find((seq) => seq !== open);
   const notices = unreadThreads(chat).filter((notice) => notice.seq !== open);
-  if (!notices.length) return null;
+  const root = failed ?? notices.at(-1)?.seq;
+  if (!root) return null;
   return (
-    <a class="chat-notice unread-threads small" href={toThread(chat, notices.at(-1)!.seq!)}>
-      <Icon name="thread" small />
-      {t.unreadThreads(notices.length)}
+    <a class="chat-notice threads-bar small" href={toThread(chat, root)}>
+      <Icon name={failed ? 'warn' : 'thread'} small />
+      {failed ? t.replyNotSent : t.unreadThreads(notices.length)}
     </a>
   );
 }
+
+// The notice of a thread would outlive its root.
+onEvent((event) => {
+  for (const { conversation_id, seq } of unreadThreads(event.conversation ?? 0))
+    if (removes(event, { conversation_id, seq }))
+      activity.mutate('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
+});

@@ -1,9 +1,10 @@
 // A thread in an encrypted group. Its replies are ordinary messages of the group, which this device selects from
 // its own history. The server gets no request that names the thread.
 
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { firstSeq, fromPage, lastSeq, messagesOf, type Message } from '@kith/sdk/log';
 import { call } from '../../api/socket.ts';
+import { t } from '../../i18n/index.ts';
 import { toChat } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import { draftIn, setDraft } from '../../store/drafts.ts';
@@ -16,6 +17,7 @@ import { SidePanel } from '../../ui/side-panel.tsx';
 import { Composer, setReply } from '../messages/composer.tsx';
 import { MessageGroups } from '../messages/message-groups.tsx';
 import { repliesTo } from '../messages/reply-chains.ts';
+import { composesInThread } from '../messages/thread-link.tsx';
 import { Root, Unavailable } from './root.tsx';
 import { strings } from './strings.ts';
 
@@ -67,26 +69,46 @@ function Replies({ dialog: d, root, replies }: { dialog: Dialog; root: Message; 
   const box = useRef<HTMLDivElement>(null);
   const seqs = new Set([root.seq, ...replies.map((m) => m.seq)]);
   const unsent = pendingMessages(chat).filter((s) => seqs.has(s.request.reply?.seq ?? 0));
-  const isReplying = seqs.has(draftIn(chat).reply_seq ?? 0);
-  useLayoutEffect(() => {
-    if (!isReplying) setReply(chat, root);
-  }, [isReplying]);
-  useEffect(
-    () => () => {
-      if (!draftIn(chat).text) setDraft(chat, { reply_seq: undefined });
-    },
-    [],
-  );
+  const hasComposer = useSharedComposer(chat, root, seqs);
   useLayoutEffect(() => box.current!.scrollTo({ top: box.current!.scrollHeight }), [unsent.length]);
   return (
     <>
-      <div class="scroll grow encrypted-replies" role="log" aria-label={strings.thread} tabIndex={0} ref={box}>
+      <div class="scroll grow encrypted-replies" role="log" aria-label={t.replies} tabIndex={0} ref={box}>
         <ol class="log" data-protected={d.info?.protected || undefined}>
           <li class="day">{strings.encryptedNote}</li>
           <MessageGroups dialog={d} rows={replies.slice(-maxReplies)} unsent={unsent} />
         </ol>
       </div>
-      {may(d, 'send') && <Composer dialog={d} root={root.seq} />}
+      {!may(d, 'send') ? null : hasComposer ? (
+        <Composer dialog={d} root={root.seq} />
+      ) : (
+        <p class="closed">
+          <button class="button" onClick={() => setReply(chat, root)}>
+            {t.replyInThread}
+          </button>
+        </p>
+      )}
     </>
   );
+}
+
+/**
+ * useSharedComposer reports whether the panel has the group's composer. The chat and its threads share one draft, so
+ * the composer moves to where the draft belongs. An empty draft is claimed when the panel opens, and after each send.
+ */
+function useSharedComposer(chat: number, root: Message, thread: ReadonlySet<number>): boolean {
+  const inThread = composesInThread(chat);
+  const { text, reply_seq } = draftIn(chat);
+  useLayoutEffect(() => {
+    inThread.value = !text;
+    return () => {
+      inThread.value = false;
+      if (!draftIn(chat).text && draftIn(chat).reply_seq === root.seq) setDraft(chat, { reply_seq: undefined });
+    };
+  }, []);
+  useLayoutEffect(() => {
+    if (reply_seq) inThread.value = thread.has(reply_seq);
+    else if (inThread.value) setReply(chat, root);
+  }, [reply_seq, text]);
+  return inThread.value;
 }
