@@ -54,7 +54,7 @@ browserTest('a thread has its own replies and unread count, and keeps a draft wh
   await ann.page.keyboard.press('Control+f');
   await ann.page.getByRole('search').getByRole('searchbox', { name: 'Search in this chat' }).fill('windy');
   await thread.sees('Too windy');
-  await thread.field.click();
+  await thread.field.press('End');
   await thread.field.pressSequentially(' bar');
   await bob.call('Messages.Revoke', { conversation_id: club, seq: root });
   await thread.panel.getByText('This thread is not available').waitFor();
