@@ -136,7 +136,7 @@ claimTest('device-permissions', async (fixture) => {
     await confirms(ann, 'Close');
     if (await tracks()) return 'a device was used before the user asked for it';
     await button(ann.page, 'Record voice message').click();
-    await ann.page.getByRole('timer').waitFor();
+    await ann.page.getByRole('timer').filter({ hasNotText: '0:00' }).waitFor(); // The timer appears before recording starts.
     await ann.page.evaluate(() => {
       const { stop } = MediaRecorder.prototype;
       MediaRecorder.prototype.stop = function () {

@@ -64,5 +64,5 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   await click('Delete');
   await click('Delete', page.getByRole('dialog', { name: 'Delete folder?' }));
   await until('All|News1 unread', tabNames);
-  assert.equal(await ann.chats.getByRole('link').count(), 3);
+  assert.equal(await ann.chats.getByRole('listitem').count(), 3);
 });

@@ -298,7 +298,7 @@ browserTest(
     await ann.finds('Your area is shared from another device.');
     await ann.presses('Until');
     await ann.page.getByRole('menuitem', { name: '30 minutes from now' }).click();
-    await ann.finds(/^(30|29) min left/);
+    await ann.finds(/^(30|29) mins? left/);
     assert.deepEqual(ann.asked('Nearby.Show'), [{ minutes: 30 }]);
     assert.equal(
       await ann.remembered(),
@@ -307,7 +307,7 @@ browserTest(
     );
     await ann.presses('Use this device instead');
     await ann.finds('never on a map');
-    await ann.finds(/^(30|29|28) min left/);
+    await ann.finds(/^(30|29|28) mins? left/);
 
     await ann.goesOffline();
     await ann.presses('Hide');
@@ -345,7 +345,7 @@ browserTest(
     await ann.call('Nearby.Show', { minutes: 30 });
     await ann.passes(-60);
     await ann.page.reload();
-    await ann.finds(/^(30|29|28) min left/);
+    await ann.finds(/^(30|29|28) mins? left/);
     await ann.presses('Use this device instead');
     await ann.finds('never on a map');
     assert.match(String(ann.asked('Nearby.Show')[0].minutes), /^(30|29|28)$/);

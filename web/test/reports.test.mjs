@@ -93,6 +93,7 @@ browserTest('cases: a moderator clears the queue by keyboard, and the reporter l
   await decideByKeyboard(page, 'd');
   for (const text of ['Please stop writing to me', 'You will regret this', 'This is the third time'])
     await view.getByText(text).waitFor();
+  await view.getByRole('button', { name: 'Bob’s profile' }).waitFor(); // Until the name loads, the avatar shows the ID.
   await page.keyboard.press('r');
   await inspect(fixture, mia, 'decision');
   await page.keyboard.press('Escape');

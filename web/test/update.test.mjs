@@ -21,7 +21,7 @@ async function serveAsOldBuild(proxy) {
 
 /** isInstalled waits until the service worker of a build controls a page. */
 const isInstalled = (page, build) =>
-  until(build, () => page.evaluate(() => navigator.serviceWorker.controller?.scriptURL.split('build=')[1]));
+  until(build, () => page.evaluate(() => navigator.serviceWorker.controller?.scriptURL.match(/build=(\w+)/)[1]));
 
 const statusOf = (page, path) => page.evaluate(async (path) => (await fetch(path)).status, path);
 

@@ -79,9 +79,11 @@ export class Recording {
 
   /** capture records `stream` until `released` aborts, which may have happened during the permission prompt. */
   #capture(stream: MediaStream, released: AbortSignal) {
-    const track = stream.getTracks()[0]!;
-    if (released.aborted) return track.stop();
-    track.onended = () => this.pause(); // The microphone was unplugged.
+    const stopTracks = () => {
+      for (const track of stream.getTracks()) track.stop();
+    };
+    if (released.aborted) return stopTracks();
+    stream.getAudioTracks()[0]!.onended = () => this.pause(); // The microphone was unplugged.
     const source = this.#context.createMediaStreamSource(stream);
     source.connect(this.#analyser);
     this.preview.value = undefined;
@@ -102,7 +104,7 @@ export class Recording {
       clearInterval(timer);
       this.duration.value = elapsed();
       source.disconnect();
-      track.stop();
+      stopTracks();
     };
   }
 }
