@@ -31,3 +31,4 @@ lint:
       - kith/api/v1/posts.proto
       - kith/api/v1/sanctions.proto
       - kith/api/v1/search.proto
+      - kith/api/v1/threads.proto
