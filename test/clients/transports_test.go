@@ -121,8 +121,12 @@ func (f *fixture) anonymous(s string) string {
 		replace = append(replace, f.people[role].id, role)
 	}
 	s = strings.NewReplacer(replace...).Replace(s)
+	s = threadIDs.ReplaceAllString(s, "${1}THREAD")
 	return times.ReplaceAllString(s, "TIME")
 }
+
+// threadIDs matches the IDs that remain once those of the fixture's chats have been replaced.
+var threadIDs = regexp.MustCompile(`\b((?:thread|conversation)_id:)[0-9]+`)
 
 // times matches Unix times in milliseconds, which always differ.
 var times = regexp.MustCompile(`\b1[0-9]{12}\b`)
@@ -218,7 +222,7 @@ var trials = []accessCase{
 	{"Comments.Open", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Comments.List", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Threads.Open", about("edit", nil), "ok ok ok not_found not_found"},
-	{"Threads.List", about("edit", nil), "ok ok ok not_found not_found"},
+	{"Threads.List", of(nil), "ok ok ok not_found not_found"},
 	{"Threads.SetFollowing", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Threads.MarkRead", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Threads.Describe", of(nil), "denied denied denied denied denied"}, // These three need a server key.
