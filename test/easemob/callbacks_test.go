@@ -13,6 +13,7 @@ import (
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
+	"kith/gateway/client"
 	"kith/gateway/httpapi"
 	"kith/internal/server/servertest"
 )
@@ -84,6 +85,24 @@ func (a *app) callbacks() reply {
 }
 
 const callbackRESTMessage = `{"from":"ann","to":["bob"],"type":"txt","body":{"msg":"by REST"},"ext":{"k":1}}`
+
+func TestCallbacks_RewriteCaptionOrRefuse(t *testing.T) {
+	t.Parallel()
+	a, chat, _ := newCallbackApp(t)
+	pre := a.addCallback("", httpapi.AddCallbackRequest{Kind: "pre", TimeoutMs: 3000})
+	ann := a.withToken(a.rest("POST token", `{"grant_type":"inherit","username":"ann"}`).get("access_token"))
+	send := func(content string) reply {
+		return ann.native("", "Messages.Send", fmt.Sprintf(`{"request_id":%q,"conversation_id":%s,"content":%s}`, rand.Text(), chat, content))
+	}
+	file, err := client.Upload(t.Context(), a.server.HTTPURL(), ann.token, "notes.txt", 5, strings.NewReader("notes"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pre.answer.Store(`{"valid":true,"payload":{"bodies":[{"type":"txt","msg":"call [hidden]"}]}}`)
+	send(fmt.Sprintf(`{"file":{"media":{"ref":%q},"caption":"call 7700 900123"}}`, file)).Want(t, 200, "rewritten")
+	send(`{"location":{"latitude":1,"longitude":1,"name":"call 7700 900123"}}`).Want(t, 403, "message_rejected")
+	a.native("bob", "Messages.History", `{"conversation_id":`+chat+`}`).Want(t, 200, "call [hidden]").Want(t, 200, file).WantNot(t, "900123")
+}
 
 func TestCallbacks_PreSend(t *testing.T) {
 	t.Parallel()

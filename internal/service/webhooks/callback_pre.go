@@ -2,11 +2,11 @@ package webhooks
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"reflect"
 	"time"
 
 	"kith/actors/entity"
@@ -74,12 +74,12 @@ func (w *Worker) askCallback(ctx context.Context, tq *tenantQueue, e *endpoint, 
 	var answer bytes.Buffer
 	var how outcome
 	if how, a.Status, err = e.postCallback(ctx, b, &answer); err == nil {
-		if v, err = parseCallbackVerdict(answer.Bytes(), m.Content); err != nil {
+		if v, err = parseCallbackVerdict(answer.Bytes(), m.Content, b.Payload); err != nil {
 			how = serverError
 		}
 	}
 	a.Result = v.result()
-	w.recordAttempt(tq, a, err)
+	w.recordAttempt(tq, a, cmp.Or(err, v.unusable))
 	if !w.failsAgain(tq, m.From, how) {
 		w.updateHealth(tq, &tq.checks, how, err)()
 	}
@@ -94,6 +94,8 @@ type callbackVerdict struct {
 	refused bool
 	code    string
 	content *pb.Content // nil unless the message was rewritten
+	// unusable is why a rewrite could not be applied. The message is then refused, whatever on_failure says.
+	unusable error
 }
 
 func (v callbackVerdict) result() string {
@@ -107,8 +109,8 @@ func (v callbackVerdict) result() string {
 }
 
 // parseCallbackVerdict parses {"valid", "code", "payload"}. A refusal holds even if the other fields are
-// malformed.
-func parseCallbackVerdict(answer []byte, original *pb.Content) (v callbackVerdict, err error) {
+// malformed. sent is the payload that the endpoint received for original.
+func parseCallbackVerdict(answer []byte, original *pb.Content, sent any) (v callbackVerdict, err error) {
 	var said struct {
 		Valid         *bool
 		Code, Payload json.RawMessage
@@ -121,40 +123,9 @@ func parseCallbackVerdict(answer []byte, original *pb.Content) (v callbackVerdic
 			v.code = string(said.Code) // such as a number
 		}
 		return callbackVerdict{refused: true, code: shortReason(v.code)}, nil
-	case original.GetText() != nil && said.Payload != nil:
-		v.content, err = rewriteText(original, said.Payload)
+	case said.Payload != nil:
+		v.content, v.unusable = rewrite(original, sent, said.Payload)
+		v.refused = v.unusable != nil
 	}
-	return v, err
-}
-
-// rewriteText applies a returned payload to a text message. It returns nil if nothing changes, because many
-// endpoints echo the payload. A new text has no formatting or link preview, which referred to the old one.
-func rewriteText(original *pb.Content, returned []byte) (*pb.Content, error) {
-	var p struct {
-		Bodies []struct{ Msg *string }
-		Ext    json.RawMessage
-	}
-	if json.Unmarshal(returned, &p) != nil {
-		return nil, errors.New(`the response's "payload" does not have the format of the request's`)
-	}
-	c := original.CloneVT()
-	changed := false
-	if len(p.Bodies) > 0 && p.Bodies[0].Msg != nil && *p.Bodies[0].Msg != c.GetText().Text {
-		c.Type = pb.TextContent(*p.Bodies[0].Msg).Type
-		changed = true
-	}
-	if bytes.HasPrefix(p.Ext, []byte("{")) && !reflect.DeepEqual(objectOf(p.Ext), objectOf([]byte(c.Ext))) {
-		c.Ext = string(bytes.ToValidUTF8(p.Ext, nil))
-		changed = true
-	}
-	if !changed {
-		return nil, nil
-	}
-	return c, nil
-}
-
-func objectOf(text []byte) map[string]any {
-	fields := map[string]any{}
-	_ = json.Unmarshal(text, &fields) // Empty text is an empty object.
-	return fields
+	return v, nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kith/actors/pb"
+	"kith/internal/service/easemob/payload"
 )
 
 func TestCallbackVerdict_Parse(t *testing.T) {
@@ -18,12 +19,12 @@ func TestCallbackVerdict_Parse(t *testing.T) {
 		`{"valid":true,"payload":{"ext":{"a":2}}}`:                            `rewritten darn 1 {"a":2}`,
 		`{"valid":false}`:                        "refused",
 		`{"valid":false,"code":403,"payload":1}`: "refused 403",
-		`{"valid":true,"payload":"*"}`:           "failed",
+		`{"valid":true,"payload":"*"}`:           "refused",
 		`{"valid":"false"}`:                      "failed",
 		`{}`:                                     "failed",
 		``:                                       "failed",
 	} {
-		v, err := parseCallbackVerdict([]byte(answer), original)
+		v, err := parseCallbackVerdict([]byte(answer), original, payload.Of(original, ""))
 		got := strings.TrimSpace(v.result() + " " + v.code)
 		if text := v.content.GetText(); text != nil {
 			got += fmt.Sprintf(" %s %d %s", text.Text, len(text.Entities), v.content.Ext)

@@ -1,0 +1,98 @@
+package webhooks
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"kith/actors/pb"
+)
+
+// A decodedPayload is a payload in the form that makes a request comparable with its response.
+type decodedPayload struct {
+	Bodies []map[string]any
+	Ext    json.RawMessage
+}
+
+var errMalformedPayload = errors.New(`the response's "payload" does not have the format of the request's`)
+
+// rewrite applies a returned payload to a message's text or caption, and to its ext. It returns nil if nothing
+// changes, because many endpoints echo the payload. It returns an error for any other change, because the original
+// would have what the endpoint wanted to remove. A new text has no formatting or link preview, which referred to the
+// old one.
+func rewrite(original *pb.Content, sent any, returned []byte) (*pb.Content, error) {
+	var before, after decodedPayload
+	encoded, err := json.Marshal(sent)
+	if cmp.Or(err, json.Unmarshal(encoded, &before), json.Unmarshal(returned, &after)) != nil {
+		return nil, errMalformedPayload
+	}
+	text, err := changedText(before.Bodies, after.Bodies)
+	if err != nil {
+		return nil, err
+	}
+	c := original.CloneVT()
+	switch {
+	case text == nil:
+	case c.GetText() != nil:
+		c.Type = pb.TextContent(*text).Type
+	case c.Caption() != nil:
+		c.SetCaption(&pb.Text{Text: *text})
+	default:
+		return nil, errors.New("this type of message has no text or caption to rewrite")
+	}
+	switch {
+	case bytes.HasPrefix(after.Ext, []byte("{")) && !reflect.DeepEqual(objectOf(after.Ext), objectOf([]byte(c.Ext))):
+		c.Ext = string(bytes.ToValidUTF8(after.Ext, nil))
+	case text == nil:
+		return nil, nil
+	}
+	return c, nil
+}
+
+// changedText returns the new "msg" of the first body, or nil if it is unchanged. It returns an error if anything else
+// differs. Omitted fields count as unchanged, and a single "txt" body stands for the text of any message.
+func changedText(before, after []map[string]any) (*string, error) {
+	if len(after) == 0 {
+		return nil, nil
+	}
+	isOnlyText := len(after) == 1 && stringOf(after[0]["type"]) == "txt"
+	if len(after) != len(before) && !isOnlyText {
+		return nil, errors.New("a rewrite cannot add or remove bodies")
+	}
+	for i, body := range after {
+		for _, name := range slices.Sorted(maps.Keys(body)) {
+			old, wasSent := before[i][name]
+			isRewritable := i == 0 && name == "msg" || isOnlyText && name == "type"
+			if wasSent && !isRewritable && body[name] != nil && !reflect.DeepEqual(old, body[name]) {
+				return nil, fmt.Errorf(`a rewrite can change only "msg" and "ext", not %q`, name)
+			}
+		}
+	}
+	switch text := after[0]["msg"].(type) {
+	case nil:
+		return nil, nil
+	case string:
+		if text == stringOf(before[0]["msg"]) {
+			return nil, nil
+		}
+		return &text, nil
+	}
+	return nil, errMalformedPayload
+}
+
+// stringOf returns value if it is a string, and otherwise "".
+func stringOf(value any) string {
+	text, _ := value.(string)
+	return text
+}
+
+func objectOf(text []byte) map[string]any {
+	fields := map[string]any{}
+	_ = json.Unmarshal(text, &fields) // Empty text is an empty object.
+	return fields
+}
