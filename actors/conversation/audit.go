@@ -83,6 +83,10 @@ func AuditSettings(tx *entity.Tx, from, to *pb.Conversation) {
 // AuditMessage logs that the caller is about to edit a message, or to revoke it if after is nil. Changes
 // to the caller's own messages are logged only if the original content is retained.
 func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, after *pb.Content) {
+	if IsThread(tx) {
+		auditInChat(tx, message, sent, after)
+		return
+	}
 	row := &pb.AdminLogRow{Act: &pb.AdminLogEntry{What: pb.AdminLogEntry_DELETED, UserId: message.By, Seq: message.Seq}}
 	if after != nil {
 		row.Act.What = pb.AdminLogEntry_EDITED
@@ -97,6 +101,39 @@ func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, af
 	audit(tx, row)
 }
 
+// auditInChat passes a change in a thread to the admin log of its chat, which alone knows whether it retains originals.
+func auditInChat(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, after *pb.Content) {
+	root := Of(tx).Post
+	switch {
+	case message.By == "":
+	case keepsOriginals.Of(tx) && isRetainable(tx, message, sent):
+		act := &pb.AdminLogEntry{
+			What: pb.AdminLogEntry_DELETED, UserId: message.By, Seq: root, ThreadId: tx.Self().ID, ReplySeq: message.Seq, Before: sent.Content, After: after,
+		}
+		if after != nil {
+			act.What = pb.AdminLogEntry_EDITED
+		}
+		TellChat(tx, &pb.AuditReplyRequest{Act: act})
+	case after == nil && message.By != tx.Caller().User:
+		TellChat(tx, &pb.CommentDeletedRequest{Seq: root, User: tx.Person(message.By).Number})
+	}
+}
+
+// AuditReply logs a change in one of the conversation's threads. It skips the comments on restricted posts, which the
+// log's readers may not be allowed to see.
+func AuditReply(tx *entity.Tx, act *pb.AdminLogEntry) {
+	if author, _ := Member(tx, act.GetUserId()); author == nil || IsRestrictedPost(tx, act.Seq) {
+		return
+	}
+	root := tx.Event(act.Seq)
+	switch {
+	case OriginalsRetention(tx) != 0 && isMessage(root) && outlivesEntry(tx, root, root.Body.(*pb.MessageSent)): // A reply expires with its root.
+		AuditFromChild(tx, act.CloneVT())
+	case act.What == pb.AdminLogEntry_DELETED && act.UserId != tx.Caller().User:
+		AuditFromChild(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_COMMENT_DELETED, UserId: act.UserId, Seq: act.Seq})
+	}
+}
+
 // OriginalsRetention returns how long the admin log retains the original content of edited and revoked
 // messages, or 0 if it does not.
 func OriginalsRetention(v entity.Viewer) time.Duration {
@@ -107,14 +144,21 @@ func OriginalsRetention(v entity.Viewer) time.Duration {
 }
 
 func mayKeepOriginal(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
-	life := entity.MessageTTL.Of(tx)
-	switch {
-	case OriginalsRetention(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce(), IsRestrictedPost(tx, message.Seq):
-		return false
-	case life != policy.Unlimited && tx.Now().Sub(tx.EventTime(message))+adminLogTTL+purgeSlack > life:
+	if OriginalsRetention(tx) == 0 || !isRetainable(tx, message, sent) || IsRestrictedPost(tx, message.Seq) {
 		return false
 	}
 	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // In all other cases, the author was erased.
+}
+
+// isRetainable reports whether nothing requires a message's content to be deleted before a new entry expires.
+func isRetainable(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
+	return sent.Forwarded == nil && !sent.Content.GetImage().GetOnce() && outlivesEntry(tx, message, sent)
+}
+
+// outlivesEntry reports whether a message has no timer, and reaches message_ttl only after a new entry is purged.
+func outlivesEntry(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
+	life := entity.MessageTTL.Of(tx)
+	return sent.AutoDeleteSeconds == 0 && (life == policy.Unlimited || tx.Now().Sub(tx.EventTime(message))+adminLogTTL+purgeSlack <= life)
 }
 
 func audit(tx *entity.Tx, row *pb.AdminLogRow) {
@@ -185,6 +229,10 @@ func canSeeEntry(scope entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
 		return false
 	case row.Act.Seq == 0:
 		return true
+	case row.Act.ThreadId != 0 && !HasPosts(r.v) && r.Member() != nil && row.Act.Seq < FirstThreadRoot(r.member):
+		return false
+	case row.Act.ThreadId != 0 && HasPosts(r.v) && !Can(r.v, r.member, pb.Right_DELETE_MESSAGES): // A block can also hide the post.
+		return scope.Allows(row.Act.Seq) && r.CanSeeUser(author)
 	case !HasPosts(r.v):
 		return scope.Allows(row.Act.Seq)
 	default: // CanRead rejects all revoked posts, so repeat its other checks here.

@@ -68,6 +68,7 @@ func ChatThreadAccess(v *entity.View, userID string, seq uint64) *pb.PostAccessR
 	access := &pb.PostAccessResponse{
 		Reads: true, Member: true, Number: me.Number, Moderates: all.Has(pb.Right_DELETE_MESSAGES), Author: root.By, Members: info.Members,
 		ChatType: info.Type, AutoDeleteSeconds: info.AutoDeleteSeconds, SlowModeSeconds: uint32(SlowModeInterval(v, me) / time.Second),
+		TribeId: info.ParentId,
 	}
 	for _, bot := range CurrentBots(v) {
 		if !HidesMembers(v) && seq >= FirstThreadRoot(bot) {

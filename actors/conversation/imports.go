@@ -63,6 +63,14 @@ func AcceptsImports(v *entity.View) bool {
 	return v.Head().Ordinal == info.GetImportState().GetOrdinal() && info.GetAutoDeleteSeconds() == 0
 }
 
+// Importer returns the ID of the user who imported the conversation's messages, or "" for the tenant or an erased user.
+func Importer(v entity.Viewer) string {
+	if number := Of(v).GetImportState().GetImporter(); number != 0 {
+		return Name(v, number)
+	}
+	return ""
+}
+
 // AuthorNumbers returns the numbers under which a user's messages are stored: their member number, and those of the
 // imported authors that are linked to them.
 func AuthorNumbers(v entity.Viewer, userID string) (numbers []uint32) {

@@ -107,11 +107,15 @@ func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint6
 	if err := SetReaders(tx, row, readers); err != nil {
 		return 0, err
 	}
+	return publish(tx, message, row), nil
+}
+
+func publish(tx *entity.Tx, message *pb.MessageSent, row *pb.PostSettings) uint64 {
 	seq := tx.Head().Seq + 1
 	putSettings(tx, seq, row) // Must precede Send, which uses the settings to redact the event.
 	Send(tx, message)
 	recountPost(tx, seq)
-	return seq, nil
+	return seq
 }
 
 // SetReaders validates a post's audience and stores it in row.
@@ -236,6 +240,14 @@ func (r *Reader) QueryCount() int { return len(r.shown) }
 
 // CanRead reports whether e is an unrevoked post that the user may read.
 func (r *Reader) CanRead(e *entity.Event) bool {
+	post := RelatedPost(r.v, e)
+	if post == nil || e.By == r.who.User && e.By != "" {
+		return r.isInAudience(e)
+	}
+	return !slices.Contains(entity.Each(r.v, []*entity.Event{e, post}, r.isInAudience), false)
+}
+
+func (r *Reader) isInAudience(e *entity.Event) bool {
 	kind, may := r.admits(e)
 	return may && (kind == 0 || r.authorAllows(e.By, kind, e.At))
 }

@@ -251,9 +251,11 @@ type CreateAlbumRequest struct {
 	Title          string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`     // Up to 100 characters.
 	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // Who can see the album. See SendRequest.readers.
 	Shared         bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // Lets every member who can read the album add items. Available only in tribes.
-	About          uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Optional. The seq of a related post, such as a meetup.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Optional. The seq of a related post, such as a meetup, but not of another album. `readers` is narrowed to the
+	// audience of that post.
+	About         uint64 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateAlbumRequest) Reset() {

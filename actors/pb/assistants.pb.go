@@ -87,7 +87,7 @@ const (
 	AnswerReceipt_QUESTION          AnswerReceipt_Field = 1
 	AnswerReceipt_TALK              AnswerReceipt_Field = 2 // Earlier questions and answers, and texts that were forwarded to the assistant.
 	AnswerReceipt_MESSAGES          AnswerReceipt_Field = 3 // The texts, links and times of the sources, the dates of meetups, and the names of their conversations.
-	AnswerReceipt_NAMES             AnswerReceipt_Field = 4 // The first names of the sources' authors and of the users they mention.
+	AnswerReceipt_NAMES             AnswerReceipt_Field = 4 // The first word of the names of the sources' authors and of the users they mention.
 	AnswerReceipt_TAGS              AnswerReceipt_Field = 5
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
 	AnswerReceipt_RECOMMENDATIONS   AnswerReceipt_Field = 7

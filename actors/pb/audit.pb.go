@@ -48,7 +48,7 @@ const (
 	AdminLogEntry_DELETED            AdminLogEntry_What = 21 // Sets `seq` and `before`.
 	AdminLogEntry_ALL_DELETED        AdminLogEntry_What = 22 // All of the user's messages were deleted. Their content is not logged.
 	AdminLogEntry_REPORT_DECIDED     AdminLogEntry_What = 23 // `name` is the decision.
-	AdminLogEntry_COMMENT_DELETED    AdminLogEntry_What = 24 // `user_id` is the comment's author and `seq` is its post. The text is not logged.
+	AdminLogEntry_COMMENT_DELETED    AdminLogEntry_What = 24 // `user_id` is the comment's author and `seq` is its post. Used if the text is not retained.
 	AdminLogEntry_ALBUM_ITEM_REMOVED AdminLogEntry_What = 30 // `seq` identifies the album.
 )
 
@@ -157,8 +157,11 @@ type AdminLogEntry struct {
 	Seq    uint64                 `protobuf:"varint,13,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the affected message.
 	// The message's original content, if it is retained (see `originals_kept_ms` in GetGroupResponse). Its
 	// files cannot be downloaded.
-	Before        *Content `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
-	After         *Content `protobuf:"bytes,15,opt,name=after,proto3" json:"after,omitempty"`
+	Before *Content `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
+	After  *Content `protobuf:"bytes,15,opt,name=after,proto3" json:"after,omitempty"`
+	// For an edited or deleted reply or comment, the ID of its thread. `seq` is then the thread's root.
+	ThreadId      uint64 `protobuf:"varint,16,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"`
+	ReplySeq      uint64 `protobuf:"varint,17,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"` // The seq of the reply in that thread.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -298,6 +301,20 @@ func (x *AdminLogEntry) GetAfter() *Content {
 	return nil
 }
 
+func (x *AdminLogEntry) GetThreadId() uint64 {
+	if x != nil {
+		return x.ThreadId
+	}
+	return 0
+}
+
+func (x *AdminLogEntry) GetReplySeq() uint64 {
+	if x != nil {
+		return x.ReplySeq
+	}
+	return 0
+}
+
 // An AdminLogRow stores an admin log entry. It is excluded from data exports because only moderators may
 // see it.
 type AdminLogRow struct {
@@ -418,7 +435,7 @@ var File_actors_conversation_audit_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x89\a\n" +
+	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc3\a\n" +
 	"\rAdminLogEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.AdminLogEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -435,7 +452,9 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\x03how\x18\f \x01(\x0e2\x16.kith.v1.Admission.HowR\x03how\x12\x10\n" +
 	"\x03seq\x18\r \x01(\x04R\x03seq\x12(\n" +
 	"\x06before\x18\x0e \x01(\v2\x10.kith.v1.ContentR\x06before\x12&\n" +
-	"\x05after\x18\x0f \x01(\v2\x10.kith.v1.ContentR\x05after\"\xb4\x03\n" +
+	"\x05after\x18\x0f \x01(\v2\x10.kith.v1.ContentR\x05after\x12\x1b\n" +
+	"\tthread_id\x18\x10 \x01(\x04R\bthreadId\x12\x1b\n" +
+	"\treply_seq\x18\x11 \x01(\x04R\breplySeq\"\xb4\x03\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

@@ -109,6 +109,86 @@ func (*CheckSpamResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{1}
 }
 
+type CheckImportedSpamRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Before        uint64                 `protobuf:"varint,1,opt,name=before,proto3" json:"before,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckImportedSpamRequest) Reset() {
+	*x = CheckImportedSpamRequest{}
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckImportedSpamRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckImportedSpamRequest) ProtoMessage() {}
+
+func (x *CheckImportedSpamRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckImportedSpamRequest.ProtoReflect.Descriptor instead.
+func (*CheckImportedSpamRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CheckImportedSpamRequest) GetBefore() uint64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+type CheckImportedSpamResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckImportedSpamResponse) Reset() {
+	*x = CheckImportedSpamResponse{}
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckImportedSpamResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckImportedSpamResponse) ProtoMessage() {}
+
+func (x *CheckImportedSpamResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckImportedSpamResponse.ProtoReflect.Descriptor instead.
+func (*CheckImportedSpamResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{3}
+}
+
 type InspectSpamRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -119,7 +199,7 @@ type InspectSpamRequest struct {
 
 func (x *InspectSpamRequest) Reset() {
 	*x = InspectSpamRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -131,7 +211,7 @@ func (x *InspectSpamRequest) String() string {
 func (*InspectSpamRequest) ProtoMessage() {}
 
 func (x *InspectSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -144,7 +224,7 @@ func (x *InspectSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSpamRequest.ProtoReflect.Descriptor instead.
 func (*InspectSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *InspectSpamRequest) GetConversationId() uint64 {
@@ -172,7 +252,7 @@ type InspectSpamResponse struct {
 
 func (x *InspectSpamResponse) Reset() {
 	*x = InspectSpamResponse{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -184,7 +264,7 @@ func (x *InspectSpamResponse) String() string {
 func (*InspectSpamResponse) ProtoMessage() {}
 
 func (x *InspectSpamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -197,7 +277,7 @@ func (x *InspectSpamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSpamResponse.ProtoReflect.Descriptor instead.
 func (*InspectSpamResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *InspectSpamResponse) GetTextHash() uint64 {
@@ -230,7 +310,7 @@ type IsStrangerRequest struct {
 
 func (x *IsStrangerRequest) Reset() {
 	*x = IsStrangerRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +322,7 @@ func (x *IsStrangerRequest) String() string {
 func (*IsStrangerRequest) ProtoMessage() {}
 
 func (x *IsStrangerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +335,7 @@ func (x *IsStrangerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsStrangerRequest.ProtoReflect.Descriptor instead.
 func (*IsStrangerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *IsStrangerRequest) GetUserId() string {
@@ -275,7 +355,7 @@ type IsOpenPlaceRequest struct {
 
 func (x *IsOpenPlaceRequest) Reset() {
 	*x = IsOpenPlaceRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +367,7 @@ func (x *IsOpenPlaceRequest) String() string {
 func (*IsOpenPlaceRequest) ProtoMessage() {}
 
 func (x *IsOpenPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +380,7 @@ func (x *IsOpenPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsOpenPlaceRequest.ProtoReflect.Descriptor instead.
 func (*IsOpenPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *IsOpenPlaceRequest) GetConversationId() uint64 {
@@ -326,7 +406,7 @@ type MatchSpamRequest struct {
 
 func (x *MatchSpamRequest) Reset() {
 	*x = MatchSpamRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +418,7 @@ func (x *MatchSpamRequest) String() string {
 func (*MatchSpamRequest) ProtoMessage() {}
 
 func (x *MatchSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +431,7 @@ func (x *MatchSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchSpamRequest.ProtoReflect.Descriptor instead.
 func (*MatchSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MatchSpamRequest) GetFingerprint() *SpamFingerprint {
@@ -370,7 +450,7 @@ type AutomodAnswer struct {
 
 func (x *AutomodAnswer) Reset() {
 	*x = AutomodAnswer{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +462,7 @@ func (x *AutomodAnswer) String() string {
 func (*AutomodAnswer) ProtoMessage() {}
 
 func (x *AutomodAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +475,7 @@ func (x *AutomodAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutomodAnswer.ProtoReflect.Descriptor instead.
 func (*AutomodAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AutomodAnswer) GetYes() bool {
@@ -415,7 +495,7 @@ type SetSpamSamplesRequest struct {
 
 func (x *SetSpamSamplesRequest) Reset() {
 	*x = SetSpamSamplesRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +507,7 @@ func (x *SetSpamSamplesRequest) String() string {
 func (*SetSpamSamplesRequest) ProtoMessage() {}
 
 func (x *SetSpamSamplesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +520,7 @@ func (x *SetSpamSamplesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSpamSamplesRequest.ProtoReflect.Descriptor instead.
 func (*SetSpamSamplesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetSpamSamplesRequest) GetCaseId() uint64 {
@@ -465,7 +545,7 @@ type SetSpamSamplesResponse struct {
 
 func (x *SetSpamSamplesResponse) Reset() {
 	*x = SetSpamSamplesResponse{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +557,7 @@ func (x *SetSpamSamplesResponse) String() string {
 func (*SetSpamSamplesResponse) ProtoMessage() {}
 
 func (x *SetSpamSamplesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +570,7 @@ func (x *SetSpamSamplesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSpamSamplesResponse.ProtoReflect.Descriptor instead.
 func (*SetSpamSamplesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{11}
 }
 
 type SuspectSpamRequest struct {
@@ -503,7 +583,7 @@ type SuspectSpamRequest struct {
 
 func (x *SuspectSpamRequest) Reset() {
 	*x = SuspectSpamRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +595,7 @@ func (x *SuspectSpamRequest) String() string {
 func (*SuspectSpamRequest) ProtoMessage() {}
 
 func (x *SuspectSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +608,7 @@ func (x *SuspectSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspectSpamRequest.ProtoReflect.Descriptor instead.
 func (*SuspectSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SuspectSpamRequest) GetCaseId() uint64 {
@@ -553,7 +633,7 @@ type SuspectSpamResponse struct {
 
 func (x *SuspectSpamResponse) Reset() {
 	*x = SuspectSpamResponse{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +645,7 @@ func (x *SuspectSpamResponse) String() string {
 func (*SuspectSpamResponse) ProtoMessage() {}
 
 func (x *SuspectSpamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +658,7 @@ func (x *SuspectSpamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspectSpamResponse.ProtoReflect.Descriptor instead.
 func (*SuspectSpamResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{13}
 }
 
 type LimitSpammerRequest struct {
@@ -589,7 +669,7 @@ type LimitSpammerRequest struct {
 
 func (x *LimitSpammerRequest) Reset() {
 	*x = LimitSpammerRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +681,7 @@ func (x *LimitSpammerRequest) String() string {
 func (*LimitSpammerRequest) ProtoMessage() {}
 
 func (x *LimitSpammerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +694,7 @@ func (x *LimitSpammerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitSpammerRequest.ProtoReflect.Descriptor instead.
 func (*LimitSpammerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{14}
 }
 
 type LimitSpammerResponse struct {
@@ -625,7 +705,7 @@ type LimitSpammerResponse struct {
 
 func (x *LimitSpammerResponse) Reset() {
 	*x = LimitSpammerResponse{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +717,7 @@ func (x *LimitSpammerResponse) String() string {
 func (*LimitSpammerResponse) ProtoMessage() {}
 
 func (x *LimitSpammerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +730,7 @@ func (x *LimitSpammerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitSpammerResponse.ProtoReflect.Descriptor instead.
 func (*LimitSpammerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{15}
 }
 
 type ReviewTextRequest struct {
@@ -663,7 +743,7 @@ type ReviewTextRequest struct {
 
 func (x *ReviewTextRequest) Reset() {
 	*x = ReviewTextRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +755,7 @@ func (x *ReviewTextRequest) String() string {
 func (*ReviewTextRequest) ProtoMessage() {}
 
 func (x *ReviewTextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +768,7 @@ func (x *ReviewTextRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTextRequest.ProtoReflect.Descriptor instead.
 func (*ReviewTextRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReviewTextRequest) GetConversationId() uint64 {
@@ -716,7 +796,7 @@ type ReviewTextResponse struct {
 
 func (x *ReviewTextResponse) Reset() {
 	*x = ReviewTextResponse{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +808,7 @@ func (x *ReviewTextResponse) String() string {
 func (*ReviewTextResponse) ProtoMessage() {}
 
 func (x *ReviewTextResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +821,7 @@ func (x *ReviewTextResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTextResponse.ProtoReflect.Descriptor instead.
 func (*ReviewTextResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReviewTextResponse) GetText() string {
@@ -779,7 +859,7 @@ type FlagMessageRequest struct {
 
 func (x *FlagMessageRequest) Reset() {
 	*x = FlagMessageRequest{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +871,7 @@ func (x *FlagMessageRequest) String() string {
 func (*FlagMessageRequest) ProtoMessage() {}
 
 func (x *FlagMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +884,7 @@ func (x *FlagMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlagMessageRequest.ProtoReflect.Descriptor instead.
 func (*FlagMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FlagMessageRequest) GetConversationId() uint64 {
@@ -857,7 +937,7 @@ type FlagMessageResponse struct {
 
 func (x *FlagMessageResponse) Reset() {
 	*x = FlagMessageResponse{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +949,7 @@ func (x *FlagMessageResponse) String() string {
 func (*FlagMessageResponse) ProtoMessage() {}
 
 func (x *FlagMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +962,7 @@ func (x *FlagMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlagMessageResponse.ProtoReflect.Descriptor instead.
 func (*FlagMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{19}
 }
 
 // A SpamFingerprint is the sorted set of the keyed hashes of a text's adjacent word pairs.
@@ -895,7 +975,7 @@ type SpamFingerprint struct {
 
 func (x *SpamFingerprint) Reset() {
 	*x = SpamFingerprint{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +987,7 @@ func (x *SpamFingerprint) String() string {
 func (*SpamFingerprint) ProtoMessage() {}
 
 func (x *SpamFingerprint) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +1000,7 @@ func (x *SpamFingerprint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamFingerprint.ProtoReflect.Descriptor instead.
 func (*SpamFingerprint) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SpamFingerprint) GetPairs() []uint64 {
@@ -941,7 +1021,7 @@ type SentText struct {
 
 func (x *SentText) Reset() {
 	*x = SentText{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1033,7 @@ func (x *SentText) String() string {
 func (*SentText) ProtoMessage() {}
 
 func (x *SentText) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1046,7 @@ func (x *SentText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SentText.ProtoReflect.Descriptor instead.
 func (*SentText) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SentText) GetConversationIds() []uint64 {
@@ -992,7 +1072,7 @@ type UnsolicitedChat struct {
 
 func (x *UnsolicitedChat) Reset() {
 	*x = UnsolicitedChat{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1084,7 @@ func (x *UnsolicitedChat) String() string {
 func (*UnsolicitedChat) ProtoMessage() {}
 
 func (x *UnsolicitedChat) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1097,7 @@ func (x *UnsolicitedChat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsolicitedChat.ProtoReflect.Descriptor instead.
 func (*UnsolicitedChat) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{22}
 }
 
 // SpamSuspicion collects the grounds for an automatic limit.
@@ -1033,7 +1113,7 @@ type SpamSuspicion struct {
 
 func (x *SpamSuspicion) Reset() {
 	*x = SpamSuspicion{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1125,7 @@ func (x *SpamSuspicion) String() string {
 func (*SpamSuspicion) ProtoMessage() {}
 
 func (x *SpamSuspicion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1138,7 @@ func (x *SpamSuspicion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamSuspicion.ProtoReflect.Descriptor instead.
 func (*SpamSuspicion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SpamSuspicion) GetAt() int64 {
@@ -1099,7 +1179,7 @@ type SpamSamples struct {
 
 func (x *SpamSamples) Reset() {
 	*x = SpamSamples{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1191,7 @@ func (x *SpamSamples) String() string {
 func (*SpamSamples) ProtoMessage() {}
 
 func (x *SpamSamples) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1204,7 @@ func (x *SpamSamples) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamSamples.ProtoReflect.Descriptor instead.
 func (*SpamSamples) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SpamSamples) GetSamples() []*SpamFingerprint {
@@ -1143,7 +1223,7 @@ type SpamPair struct {
 
 func (x *SpamPair) Reset() {
 	*x = SpamPair{}
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1235,7 @@ func (x *SpamPair) String() string {
 func (*SpamPair) ProtoMessage() {}
 
 func (x *SpamPair) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1248,7 @@ func (x *SpamPair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamPair.ProtoReflect.Descriptor instead.
 func (*SpamPair) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{25}
 }
 
 var File_actors_feature_moderation_automod_automod_proto protoreflect.FileDescriptor
@@ -1179,7 +1259,10 @@ const file_actors_feature_moderation_automod_automod_proto_rawDesc = "" +
 	"\x10CheckSpamRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x13\n" +
-	"\x11CheckSpamResponse\"O\n" +
+	"\x11CheckSpamResponse\"2\n" +
+	"\x18CheckImportedSpamRequest\x12\x16\n" +
+	"\x06before\x18\x01 \x01(\x04R\x06before\"\x1b\n" +
+	"\x19CheckImportedSpamResponse\"O\n" +
 	"\x12InspectSpamRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"g\n" +
@@ -1234,12 +1317,13 @@ const file_actors_feature_moderation_automod_automod_proto_rawDesc = "" +
 	"\alimited\x18\x04 \x01(\bR\alimited:x\x9a\xb5\x18t\b\x8a\a\x1aXto detect spam, using keyed hashes of public messages and of first messages to strangers0\x01@\x01X\x01b\vspam_windowr\x02at\"\xb1\x01\n" +
 	"\vSpamSamples\x122\n" +
 	"\asamples\x18\x01 \x03(\v2\x18.kith.v1.SpamFingerprintR\asamples:n\x9a\xb5\x18j\b\x8b\a\x1aXto detect spam, using keyed hashes of public messages and of first messages to strangers0\x03@\x01J\x01\x06R\x02idX\x01\"\x81\x01\n" +
-	"\bSpamPair:u\x9a\xb5\x18q\b\x8c\a\x1aXto detect spam, using keyed hashes of public messages and of first messages to strangers0\x03@\x01J\x02\x06\x06R\x04hashR\x02idX\x012\x89\a\n" +
+	"\bSpamPair:u\x9a\xb5\x18q\b\x8c\a\x1aXto detect spam, using keyed hashes of public messages and of first messages to strangers0\x03@\x01J\x02\x06\x06R\x04hashR\x02idX\x012\xef\a\n" +
 	"\aAutomod\x12L\n" +
 	"\x05Check\x12\x19.kith.v1.CheckSpamRequest\x1a\x1a.kith.v1.CheckSpamResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12d\n" +
 	"\aInspect\x12\x1b.kith.v1.InspectSpamRequest\x1a\x1c.kith.v1.InspectSpamResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
 	"\n" +
-	"IsStranger\x12\x1a.kith.v1.IsStrangerRequest\x1a\x16.kith.v1.AutomodAnswer\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12]\n" +
+	"IsStranger\x12\x1a.kith.v1.IsStrangerRequest\x1a\x16.kith.v1.AutomodAnswer\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\rCheckImported\x12!.kith.v1.CheckImportedSpamRequest\x1a\".kith.v1.CheckImportedSpamResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\x06IsOpen\x12\x1b.kith.v1.IsOpenPlaceRequest\x1a\x16.kith.v1.AutomodAnswer\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12I\n" +
 	"\x05Match\x12\x19.kith.v1.MatchSpamRequest\x1a\x16.kith.v1.AutomodAnswer\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\n" +
@@ -1262,61 +1346,65 @@ func file_actors_feature_moderation_automod_automod_proto_rawDescGZIP() []byte {
 	return file_actors_feature_moderation_automod_automod_proto_rawDescData
 }
 
-var file_actors_feature_moderation_automod_automod_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_actors_feature_moderation_automod_automod_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_actors_feature_moderation_automod_automod_proto_goTypes = []any{
-	(*CheckSpamRequest)(nil),       // 0: kith.v1.CheckSpamRequest
-	(*CheckSpamResponse)(nil),      // 1: kith.v1.CheckSpamResponse
-	(*InspectSpamRequest)(nil),     // 2: kith.v1.InspectSpamRequest
-	(*InspectSpamResponse)(nil),    // 3: kith.v1.InspectSpamResponse
-	(*IsStrangerRequest)(nil),      // 4: kith.v1.IsStrangerRequest
-	(*IsOpenPlaceRequest)(nil),     // 5: kith.v1.IsOpenPlaceRequest
-	(*MatchSpamRequest)(nil),       // 6: kith.v1.MatchSpamRequest
-	(*AutomodAnswer)(nil),          // 7: kith.v1.AutomodAnswer
-	(*SetSpamSamplesRequest)(nil),  // 8: kith.v1.SetSpamSamplesRequest
-	(*SetSpamSamplesResponse)(nil), // 9: kith.v1.SetSpamSamplesResponse
-	(*SuspectSpamRequest)(nil),     // 10: kith.v1.SuspectSpamRequest
-	(*SuspectSpamResponse)(nil),    // 11: kith.v1.SuspectSpamResponse
-	(*LimitSpammerRequest)(nil),    // 12: kith.v1.LimitSpammerRequest
-	(*LimitSpammerResponse)(nil),   // 13: kith.v1.LimitSpammerResponse
-	(*ReviewTextRequest)(nil),      // 14: kith.v1.ReviewTextRequest
-	(*ReviewTextResponse)(nil),     // 15: kith.v1.ReviewTextResponse
-	(*FlagMessageRequest)(nil),     // 16: kith.v1.FlagMessageRequest
-	(*FlagMessageResponse)(nil),    // 17: kith.v1.FlagMessageResponse
-	(*SpamFingerprint)(nil),        // 18: kith.v1.SpamFingerprint
-	(*SentText)(nil),               // 19: kith.v1.SentText
-	(*UnsolicitedChat)(nil),        // 20: kith.v1.UnsolicitedChat
-	(*SpamSuspicion)(nil),          // 21: kith.v1.SpamSuspicion
-	(*SpamSamples)(nil),            // 22: kith.v1.SpamSamples
-	(*SpamPair)(nil),               // 23: kith.v1.SpamPair
-	(Case_Reason)(0),               // 24: kith.v1.Case.Reason
+	(*CheckSpamRequest)(nil),          // 0: kith.v1.CheckSpamRequest
+	(*CheckSpamResponse)(nil),         // 1: kith.v1.CheckSpamResponse
+	(*CheckImportedSpamRequest)(nil),  // 2: kith.v1.CheckImportedSpamRequest
+	(*CheckImportedSpamResponse)(nil), // 3: kith.v1.CheckImportedSpamResponse
+	(*InspectSpamRequest)(nil),        // 4: kith.v1.InspectSpamRequest
+	(*InspectSpamResponse)(nil),       // 5: kith.v1.InspectSpamResponse
+	(*IsStrangerRequest)(nil),         // 6: kith.v1.IsStrangerRequest
+	(*IsOpenPlaceRequest)(nil),        // 7: kith.v1.IsOpenPlaceRequest
+	(*MatchSpamRequest)(nil),          // 8: kith.v1.MatchSpamRequest
+	(*AutomodAnswer)(nil),             // 9: kith.v1.AutomodAnswer
+	(*SetSpamSamplesRequest)(nil),     // 10: kith.v1.SetSpamSamplesRequest
+	(*SetSpamSamplesResponse)(nil),    // 11: kith.v1.SetSpamSamplesResponse
+	(*SuspectSpamRequest)(nil),        // 12: kith.v1.SuspectSpamRequest
+	(*SuspectSpamResponse)(nil),       // 13: kith.v1.SuspectSpamResponse
+	(*LimitSpammerRequest)(nil),       // 14: kith.v1.LimitSpammerRequest
+	(*LimitSpammerResponse)(nil),      // 15: kith.v1.LimitSpammerResponse
+	(*ReviewTextRequest)(nil),         // 16: kith.v1.ReviewTextRequest
+	(*ReviewTextResponse)(nil),        // 17: kith.v1.ReviewTextResponse
+	(*FlagMessageRequest)(nil),        // 18: kith.v1.FlagMessageRequest
+	(*FlagMessageResponse)(nil),       // 19: kith.v1.FlagMessageResponse
+	(*SpamFingerprint)(nil),           // 20: kith.v1.SpamFingerprint
+	(*SentText)(nil),                  // 21: kith.v1.SentText
+	(*UnsolicitedChat)(nil),           // 22: kith.v1.UnsolicitedChat
+	(*SpamSuspicion)(nil),             // 23: kith.v1.SpamSuspicion
+	(*SpamSamples)(nil),               // 24: kith.v1.SpamSamples
+	(*SpamPair)(nil),                  // 25: kith.v1.SpamPair
+	(Case_Reason)(0),                  // 26: kith.v1.Case.Reason
 }
 var file_actors_feature_moderation_automod_automod_proto_depIdxs = []int32{
-	18, // 0: kith.v1.MatchSpamRequest.fingerprint:type_name -> kith.v1.SpamFingerprint
-	18, // 1: kith.v1.SetSpamSamplesRequest.samples:type_name -> kith.v1.SpamFingerprint
-	24, // 2: kith.v1.FlagMessageRequest.reason:type_name -> kith.v1.Case.Reason
-	18, // 3: kith.v1.SpamSamples.samples:type_name -> kith.v1.SpamFingerprint
+	20, // 0: kith.v1.MatchSpamRequest.fingerprint:type_name -> kith.v1.SpamFingerprint
+	20, // 1: kith.v1.SetSpamSamplesRequest.samples:type_name -> kith.v1.SpamFingerprint
+	26, // 2: kith.v1.FlagMessageRequest.reason:type_name -> kith.v1.Case.Reason
+	20, // 3: kith.v1.SpamSamples.samples:type_name -> kith.v1.SpamFingerprint
 	0,  // 4: kith.v1.Automod.Check:input_type -> kith.v1.CheckSpamRequest
-	2,  // 5: kith.v1.Automod.Inspect:input_type -> kith.v1.InspectSpamRequest
-	4,  // 6: kith.v1.Automod.IsStranger:input_type -> kith.v1.IsStrangerRequest
-	5,  // 7: kith.v1.Automod.IsOpen:input_type -> kith.v1.IsOpenPlaceRequest
-	6,  // 8: kith.v1.Automod.Match:input_type -> kith.v1.MatchSpamRequest
-	8,  // 9: kith.v1.Automod.SetSamples:input_type -> kith.v1.SetSpamSamplesRequest
-	10, // 10: kith.v1.Automod.Suspect:input_type -> kith.v1.SuspectSpamRequest
-	12, // 11: kith.v1.Automod.Limit:input_type -> kith.v1.LimitSpammerRequest
-	14, // 12: kith.v1.Automod.Text:input_type -> kith.v1.ReviewTextRequest
-	16, // 13: kith.v1.Automod.Flag:input_type -> kith.v1.FlagMessageRequest
-	1,  // 14: kith.v1.Automod.Check:output_type -> kith.v1.CheckSpamResponse
-	3,  // 15: kith.v1.Automod.Inspect:output_type -> kith.v1.InspectSpamResponse
-	7,  // 16: kith.v1.Automod.IsStranger:output_type -> kith.v1.AutomodAnswer
-	7,  // 17: kith.v1.Automod.IsOpen:output_type -> kith.v1.AutomodAnswer
-	7,  // 18: kith.v1.Automod.Match:output_type -> kith.v1.AutomodAnswer
-	9,  // 19: kith.v1.Automod.SetSamples:output_type -> kith.v1.SetSpamSamplesResponse
-	11, // 20: kith.v1.Automod.Suspect:output_type -> kith.v1.SuspectSpamResponse
-	13, // 21: kith.v1.Automod.Limit:output_type -> kith.v1.LimitSpammerResponse
-	15, // 22: kith.v1.Automod.Text:output_type -> kith.v1.ReviewTextResponse
-	17, // 23: kith.v1.Automod.Flag:output_type -> kith.v1.FlagMessageResponse
-	14, // [14:24] is the sub-list for method output_type
-	4,  // [4:14] is the sub-list for method input_type
+	4,  // 5: kith.v1.Automod.Inspect:input_type -> kith.v1.InspectSpamRequest
+	6,  // 6: kith.v1.Automod.IsStranger:input_type -> kith.v1.IsStrangerRequest
+	2,  // 7: kith.v1.Automod.CheckImported:input_type -> kith.v1.CheckImportedSpamRequest
+	7,  // 8: kith.v1.Automod.IsOpen:input_type -> kith.v1.IsOpenPlaceRequest
+	8,  // 9: kith.v1.Automod.Match:input_type -> kith.v1.MatchSpamRequest
+	10, // 10: kith.v1.Automod.SetSamples:input_type -> kith.v1.SetSpamSamplesRequest
+	12, // 11: kith.v1.Automod.Suspect:input_type -> kith.v1.SuspectSpamRequest
+	14, // 12: kith.v1.Automod.Limit:input_type -> kith.v1.LimitSpammerRequest
+	16, // 13: kith.v1.Automod.Text:input_type -> kith.v1.ReviewTextRequest
+	18, // 14: kith.v1.Automod.Flag:input_type -> kith.v1.FlagMessageRequest
+	1,  // 15: kith.v1.Automod.Check:output_type -> kith.v1.CheckSpamResponse
+	5,  // 16: kith.v1.Automod.Inspect:output_type -> kith.v1.InspectSpamResponse
+	9,  // 17: kith.v1.Automod.IsStranger:output_type -> kith.v1.AutomodAnswer
+	3,  // 18: kith.v1.Automod.CheckImported:output_type -> kith.v1.CheckImportedSpamResponse
+	9,  // 19: kith.v1.Automod.IsOpen:output_type -> kith.v1.AutomodAnswer
+	9,  // 20: kith.v1.Automod.Match:output_type -> kith.v1.AutomodAnswer
+	11, // 21: kith.v1.Automod.SetSamples:output_type -> kith.v1.SetSpamSamplesResponse
+	13, // 22: kith.v1.Automod.Suspect:output_type -> kith.v1.SuspectSpamResponse
+	15, // 23: kith.v1.Automod.Limit:output_type -> kith.v1.LimitSpammerResponse
+	17, // 24: kith.v1.Automod.Text:output_type -> kith.v1.ReviewTextResponse
+	19, // 25: kith.v1.Automod.Flag:output_type -> kith.v1.FlagMessageResponse
+	15, // [15:26] is the sub-list for method output_type
+	4,  // [4:15] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
 	4,  // [4:4] is the sub-list for extension extendee
 	0,  // [0:4] is the sub-list for field type_name
@@ -1335,7 +1423,7 @@ func file_actors_feature_moderation_automod_automod_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_automod_automod_proto_rawDesc), len(file_actors_feature_moderation_automod_automod_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

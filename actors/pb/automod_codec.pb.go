@@ -19,6 +19,26 @@ func (m *CheckSpamResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *CheckSpamResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *CheckSpamResponse) CloneVT() *CheckSpamResponse { return ProtoClone(m).(*CheckSpamResponse) }
 
+func (m *CheckImportedSpamRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckImportedSpamRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckImportedSpamRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckImportedSpamRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckImportedSpamRequest) CloneVT() *CheckImportedSpamRequest {
+	return ProtoClone(m).(*CheckImportedSpamRequest)
+}
+
+func (m *CheckImportedSpamResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckImportedSpamResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckImportedSpamResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckImportedSpamResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckImportedSpamResponse) CloneVT() *CheckImportedSpamResponse {
+	return ProtoClone(m).(*CheckImportedSpamResponse)
+}
+
 func (m *InspectSpamRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *InspectSpamRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *InspectSpamRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

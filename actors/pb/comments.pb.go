@@ -890,6 +890,94 @@ func (*CommentDeletedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{16}
 }
 
+type ChatOfRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ChatOfRequest) Reset() {
+	*x = ChatOfRequest{}
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChatOfRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChatOfRequest) ProtoMessage() {}
+
+func (x *ChatOfRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChatOfRequest.ProtoReflect.Descriptor instead.
+func (*ChatOfRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ChatOfRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type ChatOfResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChatId        uint64                 `protobuf:"varint,1,opt,name=chat_id,json=chatId,proto3" json:"chat_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChatOfResponse) Reset() {
+	*x = ChatOfResponse{}
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChatOfResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChatOfResponse) ProtoMessage() {}
+
+func (x *ChatOfResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChatOfResponse.ProtoReflect.Descriptor instead.
+func (*ChatOfResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ChatOfResponse) GetChatId() uint64 {
+	if x != nil {
+		return x.ChatId
+	}
+	return 0
+}
+
 type UnlistCommentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -900,7 +988,7 @@ type UnlistCommentsRequest struct {
 
 func (x *UnlistCommentsRequest) Reset() {
 	*x = UnlistCommentsRequest{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1000,7 @@ func (x *UnlistCommentsRequest) String() string {
 func (*UnlistCommentsRequest) ProtoMessage() {}
 
 func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1013,7 @@ func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsRequest.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UnlistCommentsRequest) GetFrom() uint64 {
@@ -950,7 +1038,7 @@ type UnlistCommentsResponse struct {
 
 func (x *UnlistCommentsResponse) Reset() {
 	*x = UnlistCommentsResponse{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1050,7 @@ func (x *UnlistCommentsResponse) String() string {
 func (*UnlistCommentsResponse) ProtoMessage() {}
 
 func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1063,7 @@ func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsResponse.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{20}
 }
 
 type AnnounceCommentsRequest struct {
@@ -986,7 +1074,7 @@ type AnnounceCommentsRequest struct {
 
 func (x *AnnounceCommentsRequest) Reset() {
 	*x = AnnounceCommentsRequest{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +1086,7 @@ func (x *AnnounceCommentsRequest) String() string {
 func (*AnnounceCommentsRequest) ProtoMessage() {}
 
 func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1099,7 @@ func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{21}
 }
 
 type AnnounceCommentsResponse struct {
@@ -1022,7 +1110,7 @@ type AnnounceCommentsResponse struct {
 
 func (x *AnnounceCommentsResponse) Reset() {
 	*x = AnnounceCommentsResponse{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1122,7 @@ func (x *AnnounceCommentsResponse) String() string {
 func (*AnnounceCommentsResponse) ProtoMessage() {}
 
 func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1135,7 @@ func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{22}
 }
 
 type RetractNoticesRequest struct {
@@ -1061,7 +1149,7 @@ type RetractNoticesRequest struct {
 
 func (x *RetractNoticesRequest) Reset() {
 	*x = RetractNoticesRequest{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1073,7 +1161,7 @@ func (x *RetractNoticesRequest) String() string {
 func (*RetractNoticesRequest) ProtoMessage() {}
 
 func (x *RetractNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1086,7 +1174,7 @@ func (x *RetractNoticesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesRequest.ProtoReflect.Descriptor instead.
 func (*RetractNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RetractNoticesRequest) GetSeq() uint64 {
@@ -1118,7 +1206,7 @@ type RetractNoticesResponse struct {
 
 func (x *RetractNoticesResponse) Reset() {
 	*x = RetractNoticesResponse{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1218,7 @@ func (x *RetractNoticesResponse) String() string {
 func (*RetractNoticesResponse) ProtoMessage() {}
 
 func (x *RetractNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1231,7 @@ func (x *RetractNoticesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesResponse.ProtoReflect.Descriptor instead.
 func (*RetractNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{24}
 }
 
 type RetractNoticesPageRequest struct {
@@ -1156,7 +1244,7 @@ type RetractNoticesPageRequest struct {
 
 func (x *RetractNoticesPageRequest) Reset() {
 	*x = RetractNoticesPageRequest{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1256,7 @@ func (x *RetractNoticesPageRequest) String() string {
 func (*RetractNoticesPageRequest) ProtoMessage() {}
 
 func (x *RetractNoticesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1269,7 @@ func (x *RetractNoticesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesPageRequest.ProtoReflect.Descriptor instead.
 func (*RetractNoticesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RetractNoticesPageRequest) GetFrom() uint64 {
@@ -1206,7 +1294,7 @@ type RetractNoticesPageResponse struct {
 
 func (x *RetractNoticesPageResponse) Reset() {
 	*x = RetractNoticesPageResponse{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1306,7 @@ func (x *RetractNoticesPageResponse) String() string {
 func (*RetractNoticesPageResponse) ProtoMessage() {}
 
 func (x *RetractNoticesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1319,7 @@ func (x *RetractNoticesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesPageResponse.ProtoReflect.Descriptor instead.
 func (*RetractNoticesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{26}
 }
 
 // ThreadOpened is the first event of a thread. It is not delivered to clients.
@@ -1243,7 +1331,7 @@ type ThreadOpened struct {
 
 func (x *ThreadOpened) Reset() {
 	*x = ThreadOpened{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1343,7 @@ func (x *ThreadOpened) String() string {
 func (*ThreadOpened) ProtoMessage() {}
 
 func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1356,7 @@ func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadOpened.ProtoReflect.Descriptor instead.
 func (*ThreadOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{27}
 }
 
 // Commented is sent to a thread's subscribers when comments are added, edited or deleted. It is sent at most once per
@@ -1287,7 +1375,7 @@ type Commented struct {
 
 func (x *Commented) Reset() {
 	*x = Commented{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1387,7 @@ func (x *Commented) String() string {
 func (*Commented) ProtoMessage() {}
 
 func (x *Commented) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1400,7 @@ func (x *Commented) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commented.ProtoReflect.Descriptor instead.
 func (*Commented) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Commented) GetTotal() uint32 {
@@ -1347,7 +1435,7 @@ type ListedComment struct {
 
 func (x *ListedComment) Reset() {
 	*x = ListedComment{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1359,7 +1447,7 @@ func (x *ListedComment) String() string {
 func (*ListedComment) ProtoMessage() {}
 
 func (x *ListedComment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1372,7 +1460,7 @@ func (x *ListedComment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedComment.ProtoReflect.Descriptor instead.
 func (*ListedComment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{29}
 }
 
 // A DiscussedPost marks a post that has a thread, even an empty one.
@@ -1384,7 +1472,7 @@ type DiscussedPost struct {
 
 func (x *DiscussedPost) Reset() {
 	*x = DiscussedPost{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1484,7 @@ func (x *DiscussedPost) String() string {
 func (*DiscussedPost) ProtoMessage() {}
 
 func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1497,7 @@ func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscussedPost.ProtoReflect.Descriptor instead.
 func (*DiscussedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{30}
 }
 
 // A CommentedPost marks a post that has received a comment. Queries use it instead of DiscussedPost,
@@ -1422,7 +1510,7 @@ type CommentedPost struct {
 
 func (x *CommentedPost) Reset() {
 	*x = CommentedPost{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1522,7 @@ func (x *CommentedPost) String() string {
 func (*CommentedPost) ProtoMessage() {}
 
 func (x *CommentedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1535,7 @@ func (x *CommentedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentedPost.ProtoReflect.Descriptor instead.
 func (*CommentedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{31}
 }
 
 // NoticeRecipients lists the members who were notified about a post or comment.
@@ -1460,7 +1548,7 @@ type NoticeRecipients struct {
 
 func (x *NoticeRecipients) Reset() {
 	*x = NoticeRecipients{}
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1472,7 +1560,7 @@ func (x *NoticeRecipients) String() string {
 func (*NoticeRecipients) ProtoMessage() {}
 
 func (x *NoticeRecipients) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1485,7 +1573,7 @@ func (x *NoticeRecipients) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoticeRecipients.ProtoReflect.Descriptor instead.
 func (*NoticeRecipients) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NoticeRecipients) GetMembers() []uint32 {
@@ -1548,7 +1636,11 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\x15CommentDeletedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\x04R\x04user\"\x18\n" +
-	"\x16CommentDeletedResponse\"E\n" +
+	"\x16CommentDeletedResponse\"8\n" +
+	"\rChatOfRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\")\n" +
+	"\x0eChatOfResponse\x12\x17\n" +
+	"\achat_id\x18\x01 \x01(\x04R\x06chatId\"E\n" +
 	"\x15UnlistCommentsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
@@ -1573,7 +1665,8 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\rDiscussedPost:?\x9a\xb5\x18;\b\x83\x03\x1a-to delete comments when their post is deleted0\x03@\x01J\x01\x01X\x02\"A\n" +
 	"\rCommentedPost:0\x9a\xb5\x18,\b\x98\x04\x1a\x1eto find each post’s comments0\x03@\x01J\x01\x01X\x02\"~\n" +
 	"\x10NoticeRecipients\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:P\x9a\xb5\x18L\b\xa8\x04\x1a>to remove an activity item when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xd7\t\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:P\x9a\xb5\x18L\b\xa8\x04\x1a>to remove an activity item when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xb2\n" +
+	"\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12k\n" +
@@ -1583,7 +1676,8 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\x06Review\x12\x1c.kith.v1.ReviewThreadRequest\x1a\x1d.kith.v1.ReviewThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
 	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\tClearPage\x12\x1c.kith.v1.ClearThreadsRequest\x1a\x1d.kith.v1.ClearThreadsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
-	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
+	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\x06ChatOf\x12\x16.kith.v1.ChatOfRequest\x1a\x17.kith.v1.ChatOfResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
 	"\aDeleted\x12\x1e.kith.v1.CommentDeletedRequest\x1a\x1f.kith.v1.CommentDeletedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
@@ -1605,7 +1699,7 @@ func file_actors_feature_community_comments_comments_proto_rawDescGZIP() []byte 
 }
 
 var file_actors_feature_community_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_community_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_actors_feature_community_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_actors_feature_community_comments_comments_proto_goTypes = []any{
 	(ListCommentsRequest_Order)(0),     // 0: kith.v1.ListCommentsRequest.Order
 	(*OpenThreadRequest)(nil),          // 1: kith.v1.OpenThreadRequest
@@ -1625,28 +1719,30 @@ var file_actors_feature_community_comments_comments_proto_goTypes = []any{
 	(*ClearCommentsResponse)(nil),      // 15: kith.v1.ClearCommentsResponse
 	(*CommentDeletedRequest)(nil),      // 16: kith.v1.CommentDeletedRequest
 	(*CommentDeletedResponse)(nil),     // 17: kith.v1.CommentDeletedResponse
-	(*UnlistCommentsRequest)(nil),      // 18: kith.v1.UnlistCommentsRequest
-	(*UnlistCommentsResponse)(nil),     // 19: kith.v1.UnlistCommentsResponse
-	(*AnnounceCommentsRequest)(nil),    // 20: kith.v1.AnnounceCommentsRequest
-	(*AnnounceCommentsResponse)(nil),   // 21: kith.v1.AnnounceCommentsResponse
-	(*RetractNoticesRequest)(nil),      // 22: kith.v1.RetractNoticesRequest
-	(*RetractNoticesResponse)(nil),     // 23: kith.v1.RetractNoticesResponse
-	(*RetractNoticesPageRequest)(nil),  // 24: kith.v1.RetractNoticesPageRequest
-	(*RetractNoticesPageResponse)(nil), // 25: kith.v1.RetractNoticesPageResponse
-	(*ThreadOpened)(nil),               // 26: kith.v1.ThreadOpened
-	(*Commented)(nil),                  // 27: kith.v1.Commented
-	(*ListedComment)(nil),              // 28: kith.v1.ListedComment
-	(*DiscussedPost)(nil),              // 29: kith.v1.DiscussedPost
-	(*CommentedPost)(nil),              // 30: kith.v1.CommentedPost
-	(*NoticeRecipients)(nil),           // 31: kith.v1.NoticeRecipients
-	(*PostAccessResponse)(nil),         // 32: kith.v1.PostAccessResponse
-	(*CommentItem)(nil),                // 33: kith.v1.CommentItem
-	(*ListCommentsResponse)(nil),       // 34: kith.v1.ListCommentsResponse
+	(*ChatOfRequest)(nil),              // 18: kith.v1.ChatOfRequest
+	(*ChatOfResponse)(nil),             // 19: kith.v1.ChatOfResponse
+	(*UnlistCommentsRequest)(nil),      // 20: kith.v1.UnlistCommentsRequest
+	(*UnlistCommentsResponse)(nil),     // 21: kith.v1.UnlistCommentsResponse
+	(*AnnounceCommentsRequest)(nil),    // 22: kith.v1.AnnounceCommentsRequest
+	(*AnnounceCommentsResponse)(nil),   // 23: kith.v1.AnnounceCommentsResponse
+	(*RetractNoticesRequest)(nil),      // 24: kith.v1.RetractNoticesRequest
+	(*RetractNoticesResponse)(nil),     // 25: kith.v1.RetractNoticesResponse
+	(*RetractNoticesPageRequest)(nil),  // 26: kith.v1.RetractNoticesPageRequest
+	(*RetractNoticesPageResponse)(nil), // 27: kith.v1.RetractNoticesPageResponse
+	(*ThreadOpened)(nil),               // 28: kith.v1.ThreadOpened
+	(*Commented)(nil),                  // 29: kith.v1.Commented
+	(*ListedComment)(nil),              // 30: kith.v1.ListedComment
+	(*DiscussedPost)(nil),              // 31: kith.v1.DiscussedPost
+	(*CommentedPost)(nil),              // 32: kith.v1.CommentedPost
+	(*NoticeRecipients)(nil),           // 33: kith.v1.NoticeRecipients
+	(*PostAccessResponse)(nil),         // 34: kith.v1.PostAccessResponse
+	(*CommentItem)(nil),                // 35: kith.v1.CommentItem
+	(*ListCommentsResponse)(nil),       // 36: kith.v1.ListCommentsResponse
 }
 var file_actors_feature_community_comments_comments_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
-	32, // 1: kith.v1.ThreadSummaryRequest.access:type_name -> kith.v1.PostAccessResponse
-	33, // 2: kith.v1.ThreadSummaryResponse.latest:type_name -> kith.v1.CommentItem
+	34, // 1: kith.v1.ThreadSummaryRequest.access:type_name -> kith.v1.PostAccessResponse
+	35, // 2: kith.v1.ThreadSummaryResponse.latest:type_name -> kith.v1.CommentItem
 	1,  // 3: kith.v1.Comments.Open:input_type -> kith.v1.OpenThreadRequest
 	3,  // 4: kith.v1.Comments.List:input_type -> kith.v1.ListCommentsRequest
 	4,  // 5: kith.v1.Comments.Summary:input_type -> kith.v1.ThreadSummaryRequest
@@ -1655,26 +1751,28 @@ var file_actors_feature_community_comments_comments_proto_depIdxs = []int32{
 	10, // 8: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
 	12, // 9: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
 	14, // 10: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
-	16, // 11: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
-	18, // 12: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
-	20, // 13: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
-	22, // 14: kith.v1.Comments.RetractNotices:input_type -> kith.v1.RetractNoticesRequest
-	24, // 15: kith.v1.Comments.RetractNoticesPage:input_type -> kith.v1.RetractNoticesPageRequest
-	2,  // 16: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
-	34, // 17: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
-	5,  // 18: kith.v1.Comments.Summary:output_type -> kith.v1.ThreadSummaryResponse
-	7,  // 19: kith.v1.Comments.ThreadStarted:output_type -> kith.v1.ThreadStartedResponse
-	9,  // 20: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
-	11, // 21: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
-	13, // 22: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
-	15, // 23: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
-	17, // 24: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
-	19, // 25: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
-	21, // 26: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
-	23, // 27: kith.v1.Comments.RetractNotices:output_type -> kith.v1.RetractNoticesResponse
-	25, // 28: kith.v1.Comments.RetractNoticesPage:output_type -> kith.v1.RetractNoticesPageResponse
-	16, // [16:29] is the sub-list for method output_type
-	3,  // [3:16] is the sub-list for method input_type
+	18, // 11: kith.v1.Comments.ChatOf:input_type -> kith.v1.ChatOfRequest
+	16, // 12: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
+	20, // 13: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
+	22, // 14: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
+	24, // 15: kith.v1.Comments.RetractNotices:input_type -> kith.v1.RetractNoticesRequest
+	26, // 16: kith.v1.Comments.RetractNoticesPage:input_type -> kith.v1.RetractNoticesPageRequest
+	2,  // 17: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
+	36, // 18: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
+	5,  // 19: kith.v1.Comments.Summary:output_type -> kith.v1.ThreadSummaryResponse
+	7,  // 20: kith.v1.Comments.ThreadStarted:output_type -> kith.v1.ThreadStartedResponse
+	9,  // 21: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
+	11, // 22: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
+	13, // 23: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
+	15, // 24: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
+	19, // 25: kith.v1.Comments.ChatOf:output_type -> kith.v1.ChatOfResponse
+	17, // 26: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
+	21, // 27: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
+	23, // 28: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
+	25, // 29: kith.v1.Comments.RetractNotices:output_type -> kith.v1.RetractNoticesResponse
+	27, // 30: kith.v1.Comments.RetractNoticesPage:output_type -> kith.v1.RetractNoticesPageResponse
+	17, // [17:31] is the sub-list for method output_type
+	3,  // [3:17] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -1694,7 +1792,7 @@ func file_actors_feature_community_comments_comments_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_comments_proto_rawDesc), len(file_actors_feature_community_comments_comments_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   31,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -169,6 +169,20 @@ func (m *CommentDeletedResponse) CloneVT() *CommentDeletedResponse {
 	return ProtoClone(m).(*CommentDeletedResponse)
 }
 
+func (m *ChatOfRequest) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ChatOfRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ChatOfRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ChatOfRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ChatOfRequest) CloneVT() *ChatOfRequest                      { return ProtoClone(m).(*ChatOfRequest) }
+
+func (m *ChatOfResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ChatOfResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChatOfResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ChatOfResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChatOfResponse) CloneVT() *ChatOfResponse   { return ProtoClone(m).(*ChatOfResponse) }
+
 func (m *UnlistCommentsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *UnlistCommentsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *UnlistCommentsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -135,7 +135,7 @@ const (
 	JoinRule_JOIN_RULE_UNSPECIFIED JoinRule = 0
 	JoinRule_INVITED               JoinRule = 1 // Users must be invited by a member who has the `invite` permission.
 	JoinRule_OPEN                  JoinRule = 2 // Anyone who knows the conversation's ID can join.
-	JoinRule_BY_REQUEST            JoinRule = 3 // Users can be invited, or can send a join request if they know the conversation's ID.
+	JoinRule_BY_REQUEST            JoinRule = 3 // A member with the APPROVE right must invite the user, or approve their join request.
 )
 
 // Enum value maps for JoinRule.

@@ -2135,6 +2135,86 @@ func (*ReviewListingsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{34}
 }
 
+type ReviewRelationsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewRelationsRequest) Reset() {
+	*x = ReviewRelationsRequest{}
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewRelationsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewRelationsRequest) ProtoMessage() {}
+
+func (x *ReviewRelationsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewRelationsRequest.ProtoReflect.Descriptor instead.
+func (*ReviewRelationsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *ReviewRelationsRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ReviewRelationsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewRelationsResponse) Reset() {
+	*x = ReviewRelationsResponse{}
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewRelationsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewRelationsResponse) ProtoMessage() {}
+
+func (x *ReviewRelationsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewRelationsResponse.ProtoReflect.Descriptor instead.
+func (*ReviewRelationsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{36}
+}
+
 // A DirectoryListing records the state last published to the directory for a conversation, page or meetup.
 type DirectoryListing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2147,7 +2227,7 @@ type DirectoryListing struct {
 
 func (x *DirectoryListing) Reset() {
 	*x = DirectoryListing{}
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[35]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2239,7 @@ func (x *DirectoryListing) String() string {
 func (*DirectoryListing) ProtoMessage() {}
 
 func (x *DirectoryListing) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[35]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +2252,7 @@ func (x *DirectoryListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryListing.ProtoReflect.Descriptor instead.
 func (*DirectoryListing) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DirectoryListing) GetShard() uint32 {
@@ -2210,7 +2290,7 @@ type DirectoryEntry struct {
 
 func (x *DirectoryEntry) Reset() {
 	*x = DirectoryEntry{}
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[36]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2302,7 @@ func (x *DirectoryEntry) String() string {
 func (*DirectoryEntry) ProtoMessage() {}
 
 func (x *DirectoryEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[36]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2315,7 @@ func (x *DirectoryEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryEntry.ProtoReflect.Descriptor instead.
 func (*DirectoryEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DirectoryEntry) GetWhat() *DirectoryRef {
@@ -2277,7 +2357,7 @@ type KeyedEntry struct {
 
 func (x *KeyedEntry) Reset() {
 	*x = KeyedEntry{}
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[37]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2369,7 @@ func (x *KeyedEntry) String() string {
 func (*KeyedEntry) ProtoMessage() {}
 
 func (x *KeyedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[37]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2382,7 @@ func (x *KeyedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedEntry.ProtoReflect.Descriptor instead.
 func (*KeyedEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *KeyedEntry) GetEntry() uint64 {
@@ -2323,7 +2403,7 @@ type ListedPage struct {
 
 func (x *ListedPage) Reset() {
 	*x = ListedPage{}
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[38]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2415,7 @@ func (x *ListedPage) String() string {
 func (*ListedPage) ProtoMessage() {}
 
 func (x *ListedPage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[38]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2428,7 @@ func (x *ListedPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedPage.ProtoReflect.Descriptor instead.
 func (*ListedPage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListedPage) GetTags() []string {
@@ -2379,7 +2459,7 @@ type RecommendationFeedback struct {
 
 func (x *RecommendationFeedback) Reset() {
 	*x = RecommendationFeedback{}
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[39]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2471,7 @@ func (x *RecommendationFeedback) String() string {
 func (*RecommendationFeedback) ProtoMessage() {}
 
 func (x *RecommendationFeedback) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[39]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2484,7 @@ func (x *RecommendationFeedback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendationFeedback.ProtoReflect.Descriptor instead.
 func (*RecommendationFeedback) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RecommendationFeedback) GetConversationId() uint64 {
@@ -2592,7 +2672,10 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\x15ReviewListingsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
-	"\x16ReviewListingsResponse\"\x95\x01\n" +
+	"\x16ReviewListingsResponse\".\n" +
+	"\x16ReviewRelationsRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x19\n" +
+	"\x17ReviewRelationsResponse\"\x95\x01\n" +
 	"\x10DirectoryListing\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04rank\x18\x02 \x01(\rR\x04rank\x12\x16\n" +
@@ -2616,7 +2699,7 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
 	"interested\x18\x05 \x01(\bR\n" +
-	"interested:\x9b\x01\x9a\xb5\x18\x96\x01\b\xcb\x03\x1aBto base your recommendations on what did and didn’t interest you*\x0eposts/feedback0\x01@\x01J\x02\x06\x06R\fconversationR\x04itemX\x01b\x1brecommendation_feedback_ttlr\x02at2\xed\r\n" +
+	"interested:\x9b\x01\x9a\xb5\x18\x96\x01\b\xcb\x03\x1aBto base your recommendations on what did and didn’t interest you*\x0eposts/feedback0\x01@\x01J\x02\x06\x06R\fconversationR\x04itemX\x01b\x1brecommendation_feedback_ttlr\x02at2\xd1\x0e\n" +
 	"\tDiscovery\x12O\n" +
 	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12V\n" +
 	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12q\n" +
@@ -2634,7 +2717,8 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\x04Keys\x12\x1d.kith.v1.DirectoryKeysRequest\x1a\x16.kith.v1.DirectoryKeys\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\bPageKeys\x12!.kith.v1.PageDirectoryKeysRequest\x1a\x16.kith.v1.DirectoryKeys\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12^\n" +
 	"\x04Show\x12\x1e.kith.v1.ShowDiscoveredRequest\x1a\x16.kith.v1.DiscoveryItem\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
-	"\bShowPage\x12\".kith.v1.ShowDiscoveredPageRequest\x1a\x16.kith.v1.DiscoveryItem\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12W\n" +
+	"\bShowPage\x12\".kith.v1.ShowDiscoveredPageRequest\x1a\x16.kith.v1.DiscoveryItem\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12b\n" +
+	"\x0fReviewRelations\x12\x1f.kith.v1.ReviewRelationsRequest\x1a .kith.v1.ReviewRelationsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
 	"\x06Review\x12\x1e.kith.v1.ReviewListingsRequest\x1a\x1f.kith.v1.ReviewListingsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -2650,7 +2734,7 @@ func file_actors_feature_community_discovery_discovery_proto_rawDescGZIP() []byt
 }
 
 var file_actors_feature_community_discovery_discovery_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_community_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_actors_feature_community_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_community_discovery_discovery_proto_goTypes = []any{
 	(DiscoveryItem_Kind)(0),                      // 0: kith.v1.DiscoveryItem.Kind
 	(Recommendation_Reason)(0),                   // 1: kith.v1.Recommendation.Reason
@@ -2690,24 +2774,26 @@ var file_actors_feature_community_discovery_discovery_proto_goTypes = []any{
 	(*ShowDiscoveredPageRequest)(nil),            // 35: kith.v1.ShowDiscoveredPageRequest
 	(*ReviewListingsRequest)(nil),                // 36: kith.v1.ReviewListingsRequest
 	(*ReviewListingsResponse)(nil),               // 37: kith.v1.ReviewListingsResponse
-	(*DirectoryListing)(nil),                     // 38: kith.v1.DirectoryListing
-	(*DirectoryEntry)(nil),                       // 39: kith.v1.DirectoryEntry
-	(*KeyedEntry)(nil),                           // 40: kith.v1.KeyedEntry
-	(*ListedPage)(nil),                           // 41: kith.v1.ListedPage
-	(*RecommendationFeedback)(nil),               // 42: kith.v1.RecommendationFeedback
-	(*Image)(nil),                                // 43: kith.v1.Image
-	(JoinRule)(0),                                // 44: kith.v1.JoinRule
-	(*PostItem)(nil),                             // 45: kith.v1.PostItem
-	(*MeetupItem)(nil),                           // 46: kith.v1.MeetupItem
-	(*PersonItem)(nil),                           // 47: kith.v1.PersonItem
+	(*ReviewRelationsRequest)(nil),               // 38: kith.v1.ReviewRelationsRequest
+	(*ReviewRelationsResponse)(nil),              // 39: kith.v1.ReviewRelationsResponse
+	(*DirectoryListing)(nil),                     // 40: kith.v1.DirectoryListing
+	(*DirectoryEntry)(nil),                       // 41: kith.v1.DirectoryEntry
+	(*KeyedEntry)(nil),                           // 42: kith.v1.KeyedEntry
+	(*ListedPage)(nil),                           // 43: kith.v1.ListedPage
+	(*RecommendationFeedback)(nil),               // 44: kith.v1.RecommendationFeedback
+	(*Image)(nil),                                // 45: kith.v1.Image
+	(JoinRule)(0),                                // 46: kith.v1.JoinRule
+	(*PostItem)(nil),                             // 47: kith.v1.PostItem
+	(*MeetupItem)(nil),                           // 48: kith.v1.MeetupItem
+	(*PersonItem)(nil),                           // 49: kith.v1.PersonItem
 }
 var file_actors_feature_community_discovery_discovery_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DiscoveryItem.kind:type_name -> kith.v1.DiscoveryItem.Kind
-	43, // 1: kith.v1.DiscoveryItem.cover:type_name -> kith.v1.Image
-	44, // 2: kith.v1.DiscoveryItem.join_rule:type_name -> kith.v1.JoinRule
-	45, // 3: kith.v1.DiscoveryItem.post:type_name -> kith.v1.PostItem
-	46, // 4: kith.v1.DiscoveryItem.meetup:type_name -> kith.v1.MeetupItem
-	47, // 5: kith.v1.DiscoveryItem.person:type_name -> kith.v1.PersonItem
+	45, // 1: kith.v1.DiscoveryItem.cover:type_name -> kith.v1.Image
+	46, // 2: kith.v1.DiscoveryItem.join_rule:type_name -> kith.v1.JoinRule
+	47, // 3: kith.v1.DiscoveryItem.post:type_name -> kith.v1.PostItem
+	48, // 4: kith.v1.DiscoveryItem.meetup:type_name -> kith.v1.MeetupItem
+	49, // 5: kith.v1.DiscoveryItem.person:type_name -> kith.v1.PersonItem
 	0,  // 6: kith.v1.DiscoverRequest.kind:type_name -> kith.v1.DiscoveryItem.Kind
 	3,  // 7: kith.v1.DiscoverResponse.found:type_name -> kith.v1.DiscoveryItem
 	8,  // 8: kith.v1.RecommendResponse.recommended:type_name -> kith.v1.Recommendation
@@ -2715,11 +2801,11 @@ var file_actors_feature_community_discovery_discovery_proto_depIdxs = []int32{
 	1,  // 10: kith.v1.Recommendation.reason:type_name -> kith.v1.Recommendation.Reason
 	2,  // 11: kith.v1.SetRecommendationFeedbackRequest.rating:type_name -> kith.v1.SetRecommendationFeedbackRequest.Rating
 	15, // 12: kith.v1.ListRecommendationFeedbackResponse.items:type_name -> kith.v1.RatedItem
-	42, // 13: kith.v1.RatedItem.feedback:type_name -> kith.v1.RecommendationFeedback
+	44, // 13: kith.v1.RatedItem.feedback:type_name -> kith.v1.RecommendationFeedback
 	3,  // 14: kith.v1.RatedItem.what:type_name -> kith.v1.DiscoveryItem
 	4,  // 15: kith.v1.CollectDiscoveredRequest.filter:type_name -> kith.v1.DiscoverRequest
-	42, // 16: kith.v1.PickRecommendedRequest.feedback:type_name -> kith.v1.RecommendationFeedback
-	42, // 17: kith.v1.DescribeFeedbackRequest.feedback:type_name -> kith.v1.RecommendationFeedback
+	44, // 16: kith.v1.PickRecommendedRequest.feedback:type_name -> kith.v1.RecommendationFeedback
+	44, // 17: kith.v1.DescribeFeedbackRequest.feedback:type_name -> kith.v1.RecommendationFeedback
 	33, // 18: kith.v1.ScanDirectoryRequest.any:type_name -> kith.v1.DirectoryKeys
 	27, // 19: kith.v1.ScanDirectoryResponse.hits:type_name -> kith.v1.DirectoryHit
 	28, // 20: kith.v1.DirectoryHit.what:type_name -> kith.v1.DirectoryRef
@@ -2744,27 +2830,29 @@ var file_actors_feature_community_discovery_discovery_proto_depIdxs = []int32{
 	32, // 39: kith.v1.Discovery.PageKeys:input_type -> kith.v1.PageDirectoryKeysRequest
 	34, // 40: kith.v1.Discovery.Show:input_type -> kith.v1.ShowDiscoveredRequest
 	35, // 41: kith.v1.Discovery.ShowPage:input_type -> kith.v1.ShowDiscoveredPageRequest
-	36, // 42: kith.v1.Discovery.Review:input_type -> kith.v1.ReviewListingsRequest
-	5,  // 43: kith.v1.Discovery.Find:output_type -> kith.v1.DiscoverResponse
-	7,  // 44: kith.v1.Discovery.Recommend:output_type -> kith.v1.RecommendResponse
-	12, // 45: kith.v1.Discovery.SetFeedback:output_type -> kith.v1.SetRecommendationFeedbackResponse
-	14, // 46: kith.v1.Discovery.ListFeedback:output_type -> kith.v1.ListRecommendationFeedbackResponse
-	17, // 47: kith.v1.Discovery.ClearFeedback:output_type -> kith.v1.ClearRecommendationFeedbackResponse
-	10, // 48: kith.v1.Discovery.Dismiss:output_type -> kith.v1.DismissRecommendedResponse
-	19, // 49: kith.v1.Discovery.SetPage:output_type -> kith.v1.SetListedPageResponse
-	21, // 50: kith.v1.Discovery.GetPage:output_type -> kith.v1.GetListedPageResponse
-	5,  // 51: kith.v1.Discovery.Collect:output_type -> kith.v1.DiscoverResponse
-	7,  // 52: kith.v1.Discovery.Pick:output_type -> kith.v1.RecommendResponse
-	14, // 53: kith.v1.Discovery.DescribeFeedback:output_type -> kith.v1.ListRecommendationFeedbackResponse
-	26, // 54: kith.v1.Discovery.ScanDirectory:output_type -> kith.v1.ScanDirectoryResponse
-	30, // 55: kith.v1.Discovery.UpdateDirectory:output_type -> kith.v1.UpdateDirectoryResponse
-	33, // 56: kith.v1.Discovery.Keys:output_type -> kith.v1.DirectoryKeys
-	33, // 57: kith.v1.Discovery.PageKeys:output_type -> kith.v1.DirectoryKeys
-	3,  // 58: kith.v1.Discovery.Show:output_type -> kith.v1.DiscoveryItem
-	3,  // 59: kith.v1.Discovery.ShowPage:output_type -> kith.v1.DiscoveryItem
-	37, // 60: kith.v1.Discovery.Review:output_type -> kith.v1.ReviewListingsResponse
-	43, // [43:61] is the sub-list for method output_type
-	25, // [25:43] is the sub-list for method input_type
+	38, // 42: kith.v1.Discovery.ReviewRelations:input_type -> kith.v1.ReviewRelationsRequest
+	36, // 43: kith.v1.Discovery.Review:input_type -> kith.v1.ReviewListingsRequest
+	5,  // 44: kith.v1.Discovery.Find:output_type -> kith.v1.DiscoverResponse
+	7,  // 45: kith.v1.Discovery.Recommend:output_type -> kith.v1.RecommendResponse
+	12, // 46: kith.v1.Discovery.SetFeedback:output_type -> kith.v1.SetRecommendationFeedbackResponse
+	14, // 47: kith.v1.Discovery.ListFeedback:output_type -> kith.v1.ListRecommendationFeedbackResponse
+	17, // 48: kith.v1.Discovery.ClearFeedback:output_type -> kith.v1.ClearRecommendationFeedbackResponse
+	10, // 49: kith.v1.Discovery.Dismiss:output_type -> kith.v1.DismissRecommendedResponse
+	19, // 50: kith.v1.Discovery.SetPage:output_type -> kith.v1.SetListedPageResponse
+	21, // 51: kith.v1.Discovery.GetPage:output_type -> kith.v1.GetListedPageResponse
+	5,  // 52: kith.v1.Discovery.Collect:output_type -> kith.v1.DiscoverResponse
+	7,  // 53: kith.v1.Discovery.Pick:output_type -> kith.v1.RecommendResponse
+	14, // 54: kith.v1.Discovery.DescribeFeedback:output_type -> kith.v1.ListRecommendationFeedbackResponse
+	26, // 55: kith.v1.Discovery.ScanDirectory:output_type -> kith.v1.ScanDirectoryResponse
+	30, // 56: kith.v1.Discovery.UpdateDirectory:output_type -> kith.v1.UpdateDirectoryResponse
+	33, // 57: kith.v1.Discovery.Keys:output_type -> kith.v1.DirectoryKeys
+	33, // 58: kith.v1.Discovery.PageKeys:output_type -> kith.v1.DirectoryKeys
+	3,  // 59: kith.v1.Discovery.Show:output_type -> kith.v1.DiscoveryItem
+	3,  // 60: kith.v1.Discovery.ShowPage:output_type -> kith.v1.DiscoveryItem
+	39, // 61: kith.v1.Discovery.ReviewRelations:output_type -> kith.v1.ReviewRelationsResponse
+	37, // 62: kith.v1.Discovery.Review:output_type -> kith.v1.ReviewListingsResponse
+	44, // [44:63] is the sub-list for method output_type
+	25, // [25:44] is the sub-list for method input_type
 	25, // [25:25] is the sub-list for extension type_name
 	25, // [25:25] is the sub-list for extension extendee
 	0,  // [0:25] is the sub-list for field type_name
@@ -2787,7 +2875,7 @@ func file_actors_feature_community_discovery_discovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_discovery_discovery_proto_rawDesc), len(file_actors_feature_community_discovery_discovery_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -323,6 +323,26 @@ func (m *ReviewListingsResponse) CloneVT() *ReviewListingsResponse {
 	return ProtoClone(m).(*ReviewListingsResponse)
 }
 
+func (m *ReviewRelationsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewRelationsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewRelationsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReviewRelationsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewRelationsRequest) CloneVT() *ReviewRelationsRequest {
+	return ProtoClone(m).(*ReviewRelationsRequest)
+}
+
+func (m *ReviewRelationsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewRelationsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewRelationsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReviewRelationsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewRelationsResponse) CloneVT() *ReviewRelationsResponse {
+	return ProtoClone(m).(*ReviewRelationsResponse)
+}
+
 func (m *DirectoryListing) SizeVT() int                { return ProtoSize(m) }
 func (m *DirectoryListing) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *DirectoryListing) MarshalToSizedBufferVT(b []byte) (int, error) {

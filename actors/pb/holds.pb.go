@@ -76,7 +76,7 @@ func (DataCopy_State) EnumDescriptor() ([]byte, []int) {
 // A HoldScope selects the messages and attachments of a copy. Account data is always included.
 type HoldScope struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"` // Up to 100. Empty means all of the user's conversations.
+	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"` // Up to 100, each with its threads. Empty means all of the user's conversations.
 	From            int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`                                                     // Unix milliseconds, inclusive. Zero means no limit.
 	Until           int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                                   // Unix milliseconds, exclusive. Zero means no limit.
 	unknownFields   protoimpl.UnknownFields

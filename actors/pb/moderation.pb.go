@@ -2592,6 +2592,86 @@ func (*PurgeAdminLogResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{47}
 }
 
+type AuditReplyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Act           *AdminLogEntry         `protobuf:"bytes,1,opt,name=act,proto3" json:"act,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditReplyRequest) Reset() {
+	*x = AuditReplyRequest{}
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditReplyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditReplyRequest) ProtoMessage() {}
+
+func (x *AuditReplyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditReplyRequest.ProtoReflect.Descriptor instead.
+func (*AuditReplyRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *AuditReplyRequest) GetAct() *AdminLogEntry {
+	if x != nil {
+		return x.Act
+	}
+	return nil
+}
+
+type AuditReplyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditReplyResponse) Reset() {
+	*x = AuditReplyResponse{}
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditReplyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditReplyResponse) ProtoMessage() {}
+
+func (x *AuditReplyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditReplyResponse.ProtoReflect.Descriptor instead.
+func (*AuditReplyResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{49}
+}
+
 // CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
 // to refresh the user's rights.
 type CustomRolesChanged struct {
@@ -2602,7 +2682,7 @@ type CustomRolesChanged struct {
 
 func (x *CustomRolesChanged) Reset() {
 	*x = CustomRolesChanged{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[48]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2694,7 @@ func (x *CustomRolesChanged) String() string {
 func (*CustomRolesChanged) ProtoMessage() {}
 
 func (x *CustomRolesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[48]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2707,7 @@ func (x *CustomRolesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomRolesChanged.ProtoReflect.Descriptor instead.
 func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{50}
 }
 
 // OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
@@ -2641,7 +2721,7 @@ type OwnRightsChanged struct {
 
 func (x *OwnRightsChanged) Reset() {
 	*x = OwnRightsChanged{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[49]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2733,7 @@ func (x *OwnRightsChanged) String() string {
 func (*OwnRightsChanged) ProtoMessage() {}
 
 func (x *OwnRightsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[49]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2746,7 @@ func (x *OwnRightsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRightsChanged.ProtoReflect.Descriptor instead.
 func (*OwnRightsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{51}
 }
 
 // JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed.
@@ -2678,7 +2758,7 @@ type JoinRequestsChanged struct {
 
 func (x *JoinRequestsChanged) Reset() {
 	*x = JoinRequestsChanged{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[50]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2770,7 @@ func (x *JoinRequestsChanged) String() string {
 func (*JoinRequestsChanged) ProtoMessage() {}
 
 func (x *JoinRequestsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[50]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2783,7 @@ func (x *JoinRequestsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestsChanged.ProtoReflect.Descriptor instead.
 func (*JoinRequestsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{52}
 }
 
 // JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
@@ -2717,7 +2797,7 @@ type JoinRequestEnded struct {
 
 func (x *JoinRequestEnded) Reset() {
 	*x = JoinRequestEnded{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[51]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +2809,7 @@ func (x *JoinRequestEnded) String() string {
 func (*JoinRequestEnded) ProtoMessage() {}
 
 func (x *JoinRequestEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[51]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2742,7 +2822,7 @@ func (x *JoinRequestEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestEnded.ProtoReflect.Descriptor instead.
 func (*JoinRequestEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *JoinRequestEnded) GetConversationId() uint64 {
@@ -2762,7 +2842,7 @@ type MemberAttributes struct {
 
 func (x *MemberAttributes) Reset() {
 	*x = MemberAttributes{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[52]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2854,7 @@ func (x *MemberAttributes) String() string {
 func (*MemberAttributes) ProtoMessage() {}
 
 func (x *MemberAttributes) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[52]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2867,7 @@ func (x *MemberAttributes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberAttributes.ProtoReflect.Descriptor instead.
 func (*MemberAttributes) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MemberAttributes) GetAttributes() []*MemberAttribute {
@@ -2812,7 +2892,7 @@ type Applicant struct {
 
 func (x *Applicant) Reset() {
 	*x = Applicant{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[53]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +2904,7 @@ func (x *Applicant) String() string {
 func (*Applicant) ProtoMessage() {}
 
 func (x *Applicant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[53]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +2917,7 @@ func (x *Applicant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Applicant.ProtoReflect.Descriptor instead.
 func (*Applicant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Applicant) GetUserId() string {
@@ -2892,7 +2972,7 @@ type OwnJoinRequest struct {
 
 func (x *OwnJoinRequest) Reset() {
 	*x = OwnJoinRequest{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[54]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2904,7 +2984,7 @@ func (x *OwnJoinRequest) String() string {
 func (*OwnJoinRequest) ProtoMessage() {}
 
 func (x *OwnJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[54]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2917,7 +2997,7 @@ func (x *OwnJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequest.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OwnJoinRequest) GetUntil() int64 {
@@ -2943,7 +3023,7 @@ type InviteLink struct {
 
 func (x *InviteLink) Reset() {
 	*x = InviteLink{}
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[55]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3035,7 @@ func (x *InviteLink) String() string {
 func (*InviteLink) ProtoMessage() {}
 
 func (x *InviteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[55]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3048,7 @@ func (x *InviteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteLink.ProtoReflect.Descriptor instead.
 func (*InviteLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *InviteLink) GetName() string {
@@ -3190,7 +3270,10 @@ const file_actors_feature_chats_groups_moderation_proto_rawDesc = "" +
 	"\x04acts\x18\x01 \x03(\v2\x16.kith.v1.AdminLogEntryR\x04acts\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x16\n" +
 	"\x14PurgeAdminLogRequest\"\x17\n" +
-	"\x15PurgeAdminLogResponse\"!\n" +
+	"\x15PurgeAdminLogResponse\"=\n" +
+	"\x11AuditReplyRequest\x12(\n" +
+	"\x03act\x18\x01 \x01(\v2\x16.kith.v1.AdminLogEntryR\x03act\"\x14\n" +
+	"\x12AuditReplyResponse\"!\n" +
 	"\x12CustomRolesChanged:\v\x92\xb5\x18\a\b\xd0\x04\x10\x02\x18\x01\"\x1f\n" +
 	"\x10OwnRightsChanged:\v\x92\xb5\x18\a\b\xd1\x04\x10\x03\x18\x01\"\"\n" +
 	"\x13JoinRequestsChanged:\v\x92\xb5\x18\a\b\xd2\x04\x10\x03\x18\x01\"H\n" +
@@ -3231,7 +3314,7 @@ func file_actors_feature_chats_groups_moderation_proto_rawDescGZIP() []byte {
 	return file_actors_feature_chats_groups_moderation_proto_rawDescData
 }
 
-var file_actors_feature_chats_groups_moderation_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_actors_feature_chats_groups_moderation_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_actors_feature_chats_groups_moderation_proto_goTypes = []any{
 	(*CreateCustomRoleRequest)(nil),     // 0: kith.v1.CreateCustomRoleRequest
 	(*CreateCustomRoleResponse)(nil),    // 1: kith.v1.CreateCustomRoleResponse
@@ -3281,43 +3364,46 @@ var file_actors_feature_chats_groups_moderation_proto_goTypes = []any{
 	(*AdminLogResponse)(nil),            // 45: kith.v1.AdminLogResponse
 	(*PurgeAdminLogRequest)(nil),        // 46: kith.v1.PurgeAdminLogRequest
 	(*PurgeAdminLogResponse)(nil),       // 47: kith.v1.PurgeAdminLogResponse
-	(*CustomRolesChanged)(nil),          // 48: kith.v1.CustomRolesChanged
-	(*OwnRightsChanged)(nil),            // 49: kith.v1.OwnRightsChanged
-	(*JoinRequestsChanged)(nil),         // 50: kith.v1.JoinRequestsChanged
-	(*JoinRequestEnded)(nil),            // 51: kith.v1.JoinRequestEnded
-	(*MemberAttributes)(nil),            // 52: kith.v1.MemberAttributes
-	(*Applicant)(nil),                   // 53: kith.v1.Applicant
-	(*OwnJoinRequest)(nil),              // 54: kith.v1.OwnJoinRequest
-	(*InviteLink)(nil),                  // 55: kith.v1.InviteLink
-	(Right_Kind)(0),                     // 56: kith.v1.Right.Kind
-	(Role)(0),                           // 57: kith.v1.Role
-	(*Restriction)(nil),                 // 58: kith.v1.Restriction
-	(AdminLogEntry_What)(0),             // 59: kith.v1.AdminLogEntry.What
-	(*AdminLogEntry)(nil),               // 60: kith.v1.AdminLogEntry
+	(*AuditReplyRequest)(nil),           // 48: kith.v1.AuditReplyRequest
+	(*AuditReplyResponse)(nil),          // 49: kith.v1.AuditReplyResponse
+	(*CustomRolesChanged)(nil),          // 50: kith.v1.CustomRolesChanged
+	(*OwnRightsChanged)(nil),            // 51: kith.v1.OwnRightsChanged
+	(*JoinRequestsChanged)(nil),         // 52: kith.v1.JoinRequestsChanged
+	(*JoinRequestEnded)(nil),            // 53: kith.v1.JoinRequestEnded
+	(*MemberAttributes)(nil),            // 54: kith.v1.MemberAttributes
+	(*Applicant)(nil),                   // 55: kith.v1.Applicant
+	(*OwnJoinRequest)(nil),              // 56: kith.v1.OwnJoinRequest
+	(*InviteLink)(nil),                  // 57: kith.v1.InviteLink
+	(Right_Kind)(0),                     // 58: kith.v1.Right.Kind
+	(Role)(0),                           // 59: kith.v1.Role
+	(*Restriction)(nil),                 // 60: kith.v1.Restriction
+	(AdminLogEntry_What)(0),             // 61: kith.v1.AdminLogEntry.What
+	(*AdminLogEntry)(nil),               // 62: kith.v1.AdminLogEntry
 }
 var file_actors_feature_chats_groups_moderation_proto_depIdxs = []int32{
-	56, // 0: kith.v1.CreateCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
-	56, // 1: kith.v1.CreateCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
-	56, // 2: kith.v1.ChangeCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
-	56, // 3: kith.v1.ChangeCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
-	56, // 4: kith.v1.RestrictMemberRequest.denies:type_name -> kith.v1.Right.Kind
+	58, // 0: kith.v1.CreateCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
+	58, // 1: kith.v1.CreateCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
+	58, // 2: kith.v1.ChangeCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
+	58, // 3: kith.v1.ChangeCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
+	58, // 4: kith.v1.RestrictMemberRequest.denies:type_name -> kith.v1.Right.Kind
 	16, // 5: kith.v1.MemberStatusesResponse.statuses:type_name -> kith.v1.MemberStatus
-	57, // 6: kith.v1.MemberStatus.role:type_name -> kith.v1.Role
-	56, // 7: kith.v1.MemberStatus.rights:type_name -> kith.v1.Right.Kind
-	58, // 8: kith.v1.MemberStatus.restriction:type_name -> kith.v1.Restriction
+	59, // 6: kith.v1.MemberStatus.role:type_name -> kith.v1.Role
+	58, // 7: kith.v1.MemberStatus.rights:type_name -> kith.v1.Right.Kind
+	60, // 8: kith.v1.MemberStatus.restriction:type_name -> kith.v1.Restriction
 	17, // 9: kith.v1.SetMemberAttributesRequest.attributes:type_name -> kith.v1.MemberAttribute
 	26, // 10: kith.v1.ListJoinRequestsResponse.requests:type_name -> kith.v1.JoinRequestItem
 	41, // 11: kith.v1.PendingJoinRequestResponse.link:type_name -> kith.v1.InviteLinkItem
 	41, // 12: kith.v1.CreateInviteLinkResponse.link:type_name -> kith.v1.InviteLinkItem
 	41, // 13: kith.v1.ListInviteLinksResponse.links:type_name -> kith.v1.InviteLinkItem
-	59, // 14: kith.v1.AdminLogRequest.kinds:type_name -> kith.v1.AdminLogEntry.What
-	60, // 15: kith.v1.AdminLogResponse.acts:type_name -> kith.v1.AdminLogEntry
-	17, // 16: kith.v1.MemberAttributes.attributes:type_name -> kith.v1.MemberAttribute
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	61, // 14: kith.v1.AdminLogRequest.kinds:type_name -> kith.v1.AdminLogEntry.What
+	62, // 15: kith.v1.AdminLogResponse.acts:type_name -> kith.v1.AdminLogEntry
+	62, // 16: kith.v1.AuditReplyRequest.act:type_name -> kith.v1.AdminLogEntry
+	17, // 17: kith.v1.MemberAttributes.attributes:type_name -> kith.v1.MemberAttribute
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_chats_groups_moderation_proto_init() }
@@ -3334,7 +3420,7 @@ func file_actors_feature_chats_groups_moderation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_groups_moderation_proto_rawDesc), len(file_actors_feature_chats_groups_moderation_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

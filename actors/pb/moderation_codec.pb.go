@@ -465,6 +465,24 @@ func (m *PurgeAdminLogResponse) CloneVT() *PurgeAdminLogResponse {
 	return ProtoClone(m).(*PurgeAdminLogResponse)
 }
 
+func (m *AuditReplyRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AuditReplyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AuditReplyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AuditReplyRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *AuditReplyRequest) CloneVT() *AuditReplyRequest { return ProtoClone(m).(*AuditReplyRequest) }
+
+func (m *AuditReplyResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AuditReplyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AuditReplyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AuditReplyResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AuditReplyResponse) CloneVT() *AuditReplyResponse {
+	return ProtoClone(m).(*AuditReplyResponse)
+}
+
 func (m *CustomRolesChanged) SizeVT() int                { return ProtoSize(m) }
 func (m *CustomRolesChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *CustomRolesChanged) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -346,6 +346,7 @@ type PostAccessResponse struct {
 	AutoDeleteSeconds uint32                    `protobuf:"varint,15,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
 	SlowModeSeconds   uint32                    `protobuf:"varint,16,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // Zero if the user is exempt.
 	Bots              []*PostAccessResponse_Bot `protobuf:"bytes,17,rep,name=bots,proto3" json:"bots,omitempty"`                                                 // The group's bots that can read the thread.
+	TribeId           uint64                    `protobuf:"varint,18,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`                           // The tribe that the group belongs to, if any.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -490,6 +491,13 @@ func (x *PostAccessResponse) GetBots() []*PostAccessResponse_Bot {
 		return x.Bots
 	}
 	return nil
+}
+
+func (x *PostAccessResponse) GetTribeId() uint64 {
+	if x != nil {
+		return x.TribeId
+	}
+	return 0
 }
 
 type MayReadPostRequest struct {
@@ -696,7 +704,7 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\x11PostAccessRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x83\x05\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x9e\x05\n" +
 	"\x12PostAccessResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -716,7 +724,8 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\tchat_type\x18\x0e \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\bchatType\x12.\n" +
 	"\x13auto_delete_seconds\x18\x0f \x01(\rR\x11autoDeleteSeconds\x12*\n" +
 	"\x11slow_mode_seconds\x18\x10 \x01(\rR\x0fslowModeSeconds\x123\n" +
-	"\x04bots\x18\x11 \x03(\v2\x1f.kith.v1.PostAccessResponse.BotR\x04bots\x1a;\n" +
+	"\x04bots\x18\x11 \x03(\v2\x1f.kith.v1.PostAccessResponse.BotR\x04bots\x12\x19\n" +
+	"\btribe_id\x18\x12 \x01(\x04R\atribeId\x1a;\n" +
 	"\x03Bot\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\treads_all\x18\x02 \x01(\bR\breadsAllJ\x04\b\x05\x10\x06\"o\n" +

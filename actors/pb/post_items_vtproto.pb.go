@@ -140,6 +140,7 @@ func (m *PostAccessResponse) CloneVT() *PostAccessResponse {
 	r.ChatType = m.ChatType
 	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	r.SlowModeSeconds = m.SlowModeSeconds
+	r.TribeId = m.TribeId
 	if rhs := m.Rights; rhs != nil {
 		tmpContainer := make([]Right_Kind, len(rhs))
 		copy(tmpContainer, rhs)
@@ -566,6 +567,13 @@ func (m *PostAccessResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.TribeId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TribeId))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x90
 	}
 	if len(m.Bots) > 0 {
 		for iNdEx := len(m.Bots) - 1; iNdEx >= 0; iNdEx-- {
@@ -1020,6 +1028,9 @@ func (m *PostAccessResponse) SizeVT() (n int) {
 			l = e.SizeVT()
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.TribeId != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.TribeId))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2377,6 +2388,25 @@ func (m *PostAccessResponse) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TribeId", wireType)
+			}
+			m.TribeId = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TribeId |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -967,6 +967,94 @@ func (*UntagPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{18}
 }
 
+type FitAlbumsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	About         uint64                 `protobuf:"varint,1,opt,name=about,proto3" json:"about,omitempty"` // The post's seq.
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"` // The seq after which to look for albums.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FitAlbumsRequest) Reset() {
+	*x = FitAlbumsRequest{}
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FitAlbumsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FitAlbumsRequest) ProtoMessage() {}
+
+func (x *FitAlbumsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FitAlbumsRequest.ProtoReflect.Descriptor instead.
+func (*FitAlbumsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *FitAlbumsRequest) GetAbout() uint64 {
+	if x != nil {
+		return x.About
+	}
+	return 0
+}
+
+func (x *FitAlbumsRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type FitAlbumsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FitAlbumsResponse) Reset() {
+	*x = FitAlbumsResponse{}
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FitAlbumsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FitAlbumsResponse) ProtoMessage() {}
+
+func (x *FitAlbumsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FitAlbumsResponse.ProtoReflect.Descriptor instead.
+func (*FitAlbumsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{20}
+}
+
 // PostChanged is sent when a post's audience changes or its comments are turned on or off. Clients should
 // refetch the post, and delete their copy if it is no longer accessible.
 type PostChanged struct {
@@ -978,7 +1066,7 @@ type PostChanged struct {
 
 func (x *PostChanged) Reset() {
 	*x = PostChanged{}
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[19]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +1078,7 @@ func (x *PostChanged) String() string {
 func (*PostChanged) ProtoMessage() {}
 
 func (x *PostChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[19]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +1091,7 @@ func (x *PostChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostChanged.ProtoReflect.Descriptor instead.
 func (*PostChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PostChanged) GetSeq() uint64 {
@@ -1030,7 +1118,7 @@ type PostSettings struct {
 
 func (x *PostSettings) Reset() {
 	*x = PostSettings{}
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[20]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1130,7 @@ func (x *PostSettings) String() string {
 func (*PostSettings) ProtoMessage() {}
 
 func (x *PostSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[20]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1143,7 @@ func (x *PostSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostSettings.ProtoReflect.Descriptor instead.
 func (*PostSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PostSettings) GetKind() Readers_Kind {
@@ -1117,7 +1205,7 @@ type PostTags struct {
 
 func (x *PostTags) Reset() {
 	*x = PostTags{}
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[21]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1217,7 @@ func (x *PostTags) String() string {
 func (*PostTags) ProtoMessage() {}
 
 func (x *PostTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[21]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1230,7 @@ func (x *PostTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostTags.ProtoReflect.Descriptor instead.
 func (*PostTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PostTags) GetTags() []uint64 {
@@ -1161,7 +1249,7 @@ type TaggedPost struct {
 
 func (x *TaggedPost) Reset() {
 	*x = TaggedPost{}
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[22]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1261,7 @@ func (x *TaggedPost) String() string {
 func (*TaggedPost) ProtoMessage() {}
 
 func (x *TaggedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[22]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1274,7 @@ func (x *TaggedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaggedPost.ProtoReflect.Descriptor instead.
 func (*TaggedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{24}
 }
 
 // PostViewers counts a post's unique viewers without storing their IDs.
@@ -1199,7 +1287,7 @@ type PostViewers struct {
 
 func (x *PostViewers) Reset() {
 	*x = PostViewers{}
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[23]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1299,7 @@ func (x *PostViewers) String() string {
 func (*PostViewers) ProtoMessage() {}
 
 func (x *PostViewers) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[23]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1312,7 @@ func (x *PostViewers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostViewers.ProtoReflect.Descriptor instead.
 func (*PostViewers) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PostViewers) GetLeast() []uint32 {
@@ -1291,7 +1379,11 @@ const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\x10UntagPageRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x13\n" +
-	"\x11UntagPageResponse\".\n" +
+	"\x11UntagPageResponse\">\n" +
+	"\x10FitAlbumsRequest\x12\x14\n" +
+	"\x05about\x18\x01 \x01(\x04R\x05about\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\"\x13\n" +
+	"\x11FitAlbumsResponse\".\n" +
 	"\vPostChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\r\x92\xb5\x18\t\b\xf0\x04\x10\x02\x18\x01 \x01\"\xb2\x02\n" +
 	"\fPostSettings\x12)\n" +
@@ -1308,7 +1400,7 @@ const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\n" +
 	"TaggedPost:<\x9a\xb5\x188\b\xfa\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x02\x06\x01R\x03tagR\x03seqX\x02\"J\n" +
 	"\vPostViewers\x12\x14\n" +
-	"\x05least\x18\x01 \x03(\aR\x05least:%\x9a\xb5\x18!\b\xcc\x03\x1a\x13to count post views0\x03@\x01J\x01\x01X\x022\xe1\b\n" +
+	"\x05least\x18\x01 \x03(\aR\x05least:%\x9a\xb5\x18!\b\xcc\x03\x1a\x13to count post views0\x03@\x01J\x01\x01X\x022\xb3\t\n" +
 	"\x05Posts\x12[\n" +
 	"\x04List\x12\x19.kith.v1.ListPostsRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
 	"\bOfPerson\x12\x1d.kith.v1.PostsOfPersonRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12V\n" +
@@ -1321,6 +1413,7 @@ const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\aMayRead\x12\x1b.kith.v1.MayReadPostRequest\x1a\x1c.kith.v1.MayReadPostResponse\"\x15\x8a\xb5\x18\x0e\b\x01\x12\x06author(\x01@\x01\x90\x02\x01\x12`\n" +
 	"\x0eAuthorAudience\x12\x1e.kith.v1.AuthorAudienceRequest\x1a\x1f.kith.v1.AuthorAudienceResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\tFollowing\x12\x19.kith.v1.FollowingRequest\x1a\x1a.kith.v1.FollowingResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x90\x02\x01\x12P\n" +
+	"\tFitAlbums\x12\x19.kith.v1.FitAlbumsRequest\x1a\x1a.kith.v1.FitAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
 	"\tUntagPage\x12\x19.kith.v1.UntagPageRequest\x1a\x1a.kith.v1.UntagPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1335,7 +1428,7 @@ func file_actors_feature_community_posts_posts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_community_posts_posts_proto_rawDescData
 }
 
-var file_actors_feature_community_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_actors_feature_community_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_actors_feature_community_posts_posts_proto_goTypes = []any{
 	(*ListPostsRequest)(nil),       // 0: kith.v1.ListPostsRequest
 	(*PostsOfPersonRequest)(nil),   // 1: kith.v1.PostsOfPersonRequest
@@ -1356,26 +1449,28 @@ var file_actors_feature_community_posts_posts_proto_goTypes = []any{
 	(*FollowingResponse)(nil),      // 16: kith.v1.FollowingResponse
 	(*UntagPageRequest)(nil),       // 17: kith.v1.UntagPageRequest
 	(*UntagPageResponse)(nil),      // 18: kith.v1.UntagPageResponse
-	(*PostChanged)(nil),            // 19: kith.v1.PostChanged
-	(*PostSettings)(nil),           // 20: kith.v1.PostSettings
-	(*PostTags)(nil),               // 21: kith.v1.PostTags
-	(*TaggedPost)(nil),             // 22: kith.v1.TaggedPost
-	(*PostViewers)(nil),            // 23: kith.v1.PostViewers
-	(*PostItem)(nil),               // 24: kith.v1.PostItem
-	(Readers_Kind)(0),              // 25: kith.v1.Readers.Kind
-	(*Readers)(nil),                // 26: kith.v1.Readers
-	(*PostAccessRequest)(nil),      // 27: kith.v1.PostAccessRequest
-	(*MayReadPostRequest)(nil),     // 28: kith.v1.MayReadPostRequest
-	(*ListPostsResponse)(nil),      // 29: kith.v1.ListPostsResponse
-	(*PostAccessResponse)(nil),     // 30: kith.v1.PostAccessResponse
-	(*MayReadPostResponse)(nil),    // 31: kith.v1.MayReadPostResponse
+	(*FitAlbumsRequest)(nil),       // 19: kith.v1.FitAlbumsRequest
+	(*FitAlbumsResponse)(nil),      // 20: kith.v1.FitAlbumsResponse
+	(*PostChanged)(nil),            // 21: kith.v1.PostChanged
+	(*PostSettings)(nil),           // 22: kith.v1.PostSettings
+	(*PostTags)(nil),               // 23: kith.v1.PostTags
+	(*TaggedPost)(nil),             // 24: kith.v1.TaggedPost
+	(*PostViewers)(nil),            // 25: kith.v1.PostViewers
+	(*PostItem)(nil),               // 26: kith.v1.PostItem
+	(Readers_Kind)(0),              // 27: kith.v1.Readers.Kind
+	(*Readers)(nil),                // 28: kith.v1.Readers
+	(*PostAccessRequest)(nil),      // 29: kith.v1.PostAccessRequest
+	(*MayReadPostRequest)(nil),     // 30: kith.v1.MayReadPostRequest
+	(*ListPostsResponse)(nil),      // 31: kith.v1.ListPostsResponse
+	(*PostAccessResponse)(nil),     // 32: kith.v1.PostAccessResponse
+	(*MayReadPostResponse)(nil),    // 33: kith.v1.MayReadPostResponse
 }
 var file_actors_feature_community_posts_posts_proto_depIdxs = []int32{
-	24, // 0: kith.v1.GetPostResponse.post:type_name -> kith.v1.PostItem
+	26, // 0: kith.v1.GetPostResponse.post:type_name -> kith.v1.PostItem
 	6,  // 1: kith.v1.PostAudienceResponse.audiences:type_name -> kith.v1.AudienceItem
-	25, // 2: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
-	26, // 3: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
-	25, // 4: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
+	27, // 2: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
+	28, // 3: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
+	27, // 4: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
 	0,  // 5: kith.v1.Posts.List:input_type -> kith.v1.ListPostsRequest
 	1,  // 6: kith.v1.Posts.OfPerson:input_type -> kith.v1.PostsOfPersonRequest
 	2,  // 7: kith.v1.Posts.Get:input_type -> kith.v1.GetPostRequest
@@ -1383,25 +1478,27 @@ var file_actors_feature_community_posts_posts_proto_depIdxs = []int32{
 	7,  // 9: kith.v1.Posts.Change:input_type -> kith.v1.ChangePostRequest
 	9,  // 10: kith.v1.Posts.View:input_type -> kith.v1.ViewPostsRequest
 	11, // 11: kith.v1.Posts.Viewer:input_type -> kith.v1.PostViewerRequest
-	27, // 12: kith.v1.Posts.Access:input_type -> kith.v1.PostAccessRequest
-	28, // 13: kith.v1.Posts.MayRead:input_type -> kith.v1.MayReadPostRequest
+	29, // 12: kith.v1.Posts.Access:input_type -> kith.v1.PostAccessRequest
+	30, // 13: kith.v1.Posts.MayRead:input_type -> kith.v1.MayReadPostRequest
 	13, // 14: kith.v1.Posts.AuthorAudience:input_type -> kith.v1.AuthorAudienceRequest
 	15, // 15: kith.v1.Posts.Following:input_type -> kith.v1.FollowingRequest
-	17, // 16: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
-	29, // 17: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
-	29, // 18: kith.v1.Posts.OfPerson:output_type -> kith.v1.ListPostsResponse
-	3,  // 19: kith.v1.Posts.Get:output_type -> kith.v1.GetPostResponse
-	5,  // 20: kith.v1.Posts.Audience:output_type -> kith.v1.PostAudienceResponse
-	8,  // 21: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
-	10, // 22: kith.v1.Posts.View:output_type -> kith.v1.ViewPostsResponse
-	12, // 23: kith.v1.Posts.Viewer:output_type -> kith.v1.PostViewerResponse
-	30, // 24: kith.v1.Posts.Access:output_type -> kith.v1.PostAccessResponse
-	31, // 25: kith.v1.Posts.MayRead:output_type -> kith.v1.MayReadPostResponse
-	14, // 26: kith.v1.Posts.AuthorAudience:output_type -> kith.v1.AuthorAudienceResponse
-	16, // 27: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
-	18, // 28: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
-	17, // [17:29] is the sub-list for method output_type
-	5,  // [5:17] is the sub-list for method input_type
+	19, // 16: kith.v1.Posts.FitAlbums:input_type -> kith.v1.FitAlbumsRequest
+	17, // 17: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
+	31, // 18: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
+	31, // 19: kith.v1.Posts.OfPerson:output_type -> kith.v1.ListPostsResponse
+	3,  // 20: kith.v1.Posts.Get:output_type -> kith.v1.GetPostResponse
+	5,  // 21: kith.v1.Posts.Audience:output_type -> kith.v1.PostAudienceResponse
+	8,  // 22: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
+	10, // 23: kith.v1.Posts.View:output_type -> kith.v1.ViewPostsResponse
+	12, // 24: kith.v1.Posts.Viewer:output_type -> kith.v1.PostViewerResponse
+	32, // 25: kith.v1.Posts.Access:output_type -> kith.v1.PostAccessResponse
+	33, // 26: kith.v1.Posts.MayRead:output_type -> kith.v1.MayReadPostResponse
+	14, // 27: kith.v1.Posts.AuthorAudience:output_type -> kith.v1.AuthorAudienceResponse
+	16, // 28: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
+	20, // 29: kith.v1.Posts.FitAlbums:output_type -> kith.v1.FitAlbumsResponse
+	18, // 30: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
+	18, // [18:31] is the sub-list for method output_type
+	5,  // [5:18] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
 	5,  // [5:5] is the sub-list for extension extendee
 	0,  // [0:5] is the sub-list for field type_name
@@ -1422,7 +1519,7 @@ func file_actors_feature_community_posts_posts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_posts_posts_proto_rawDesc), len(file_actors_feature_community_posts_posts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -167,6 +167,22 @@ func (m *UntagPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *UntagPageResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *UntagPageResponse) CloneVT() *UntagPageResponse { return ProtoClone(m).(*UntagPageResponse) }
 
+func (m *FitAlbumsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FitAlbumsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FitAlbumsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FitAlbumsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FitAlbumsRequest) CloneVT() *FitAlbumsRequest { return ProtoClone(m).(*FitAlbumsRequest) }
+
+func (m *FitAlbumsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FitAlbumsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FitAlbumsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FitAlbumsResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *FitAlbumsResponse) CloneVT() *FitAlbumsResponse { return ProtoClone(m).(*FitAlbumsResponse) }
+
 func (m *PostChanged) SizeVT() int                                  { return ProtoSize(m) }
 func (m *PostChanged) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *PostChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

@@ -1289,11 +1289,14 @@ func (x *CaseEntry) GetAd() *Ad {
 // its files, pass `case_id`.
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`              // A profile or a conversation's description is represented as a post.
-	SentAt        int64                  `protobuf:"varint,2,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // Unix milliseconds.
-	Context       bool                   `protobuf:"varint,3,opt,name=context,proto3" json:"context,omitempty"`             // Whether it is an earlier message, not the reported one.
-	Unverified    bool                   `protobuf:"varint,4,opt,name=unverified,proto3" json:"unverified,omitempty"`       // Whether the reporter supplied the content, and the server could not verify it.
-	Forwarded     bool                   `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`        // Whether the entry's author forwarded the content from another message.
+	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`                          // A profile or a conversation's description is represented as a post.
+	SentAt        int64                  `protobuf:"varint,2,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`             // Unix milliseconds.
+	Context       bool                   `protobuf:"varint,3,opt,name=context,proto3" json:"context,omitempty"`                         // Whether it is an earlier message, not the reported one.
+	Unverified    bool                   `protobuf:"varint,4,opt,name=unverified,proto3" json:"unverified,omitempty"`                   // Whether the reporter supplied the content, and the server could not verify it.
+	Forwarded     bool                   `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                    // Whether the entry's author forwarded the content from another message.
+	Imported      bool                   `protobuf:"varint,41,opt,name=imported,proto3" json:"imported,omitempty"`                      // Whether the message was imported. Unless it was edited since, its importer could have forged it.
+	ImportedBy    string                 `protobuf:"bytes,42,opt,name=imported_by,json=importedBy,proto3" json:"imported_by,omitempty"` // The user ID of the importer. Empty for the app's backend or an erased user.
+	AuthorName    string                 `protobuf:"bytes,43,opt,name=author_name,json=authorName,proto3" json:"author_name,omitempty"` // The name of an imported message's author, if the entry has no author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1361,6 +1364,27 @@ func (x *Evidence) GetForwarded() bool {
 		return x.Forwarded
 	}
 	return false
+}
+
+func (x *Evidence) GetImported() bool {
+	if x != nil {
+		return x.Imported
+	}
+	return false
+}
+
+func (x *Evidence) GetImportedBy() string {
+	if x != nil {
+		return x.ImportedBy
+	}
+	return ""
+}
+
+func (x *Evidence) GetAuthorName() string {
+	if x != nil {
+		return x.AuthorName
+	}
+	return ""
 }
 
 // A CaseDecision resolves a case. The fields after `statement` apply only to some outcomes.
@@ -1888,7 +1912,7 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\tREJECTION\x10\b\x12\b\n" +
 	"\x04MOVE\x10\t\x12\r\n" +
 	"\tEXTENSION\x10\n" +
-	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\xa7\x01\n" +
+	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\x85\x02\n" +
 	"\bEvidence\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x17\n" +
 	"\asent_at\x18\x02 \x01(\x03R\x06sentAt\x12\x18\n" +
@@ -1896,7 +1920,12 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
 	"unverified\x12\x1c\n" +
-	"\tforwarded\x18( \x01(\bR\tforwarded\"\xa7\a\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\x12\x1a\n" +
+	"\bimported\x18) \x01(\bR\bimported\x12\x1f\n" +
+	"\vimported_by\x18* \x01(\tR\n" +
+	"importedBy\x12\x1f\n" +
+	"\vauthor_name\x18+ \x01(\tR\n" +
+	"authorName\"\xa7\a\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x123\n" +

@@ -11,8 +11,8 @@ import (
 // uses the data. That code must check user.Consented on each use, and delete the data on ConsentWithdrawn.
 type Purpose struct {
 	Name string // in snake case
-	// Version is the version of the consent text. Incrementing it invalidates existing consents, so do
-	// that only if users must consent again.
+	// Version is the version of the consent text. Increment it with every change to About, which
+	// invalidates existing consents.
 	Version uint32
 	About   string // completes the sentence "We use your data …"
 

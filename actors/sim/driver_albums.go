@@ -76,6 +76,9 @@ func (d *driver) planAddToAlbums(u *upload) {
 			if !t.posts.tribe || t.posts.visibility == pb.Conversation_PUBLIC { // Lets non-members request removals.
 				req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
 			}
+			if d.oneIn(3) {
+				req.About = d.number("seq")
+			}
 			d.planOwn(u.by, req)
 		}
 	}

@@ -50,7 +50,7 @@ func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string 
 func (d *driver) planDiscovery() {
 	who := d.signInCaller(d.pick(userIDs...))
 	for _, req := range []entity.Message{
-		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1},
+		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2},
 		&pb.GiveConsentRequest{Purpose: "browsing_recommendations", Version: 1},
 		&pb.SetListedPageRequest{Tags: []string{"kayak"}, District: "851fb467fffffff"},
 		&pb.SetRecommendationFeedbackRequest{UserId: userIDs[0], Rating: pb.SetRecommendationFeedbackRequest_INTERESTED},

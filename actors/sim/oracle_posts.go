@@ -17,9 +17,10 @@ import (
 )
 
 // The oracle derives who may read each post and comment from audiences, visibility, blocks, friendships
-// and follows. It reads three things from rows instead:
+// and follows. It reads four things from rows instead:
 //   - bans, because timers end them
 //   - ages, because an underage user gets no event
+//   - the narrowed audience of an album about a post, although it checks that post's audience itself
 //   - whether a comment raced with a change to its post's audience, which depends on when an ask was
 //     answered
 
@@ -38,6 +39,9 @@ type postsModel struct {
 	banned  map[uint64]bool         // by user number
 	meetups map[uint64]*meetupModel // by seq
 
+	about    map[uint64]uint64           // the post of each album that is about one, by seq
+	settings map[uint64]*pb.PostSettings // by seq
+
 	parent *conversationModel // the tribe of a group, or the tribe or page of a thread
 	post   uint64             // seq of the thread's post; zero if this is not a thread
 	wrote  map[string]uint64  // seq of each user's last comment or edit
@@ -47,6 +51,7 @@ func newPostsModel() postsModel {
 	return postsModel{
 		readers: map[uint64]*pb.Readers{}, wasRestricted: map[uint64]bool{}, widened: map[uint64]uint32{},
 		banned: map[uint64]bool{}, wrote: map[string]uint64{}, meetups: map[uint64]*meetupModel{},
+		about: map[uint64]uint64{}, settings: map[uint64]*pb.PostSettings{},
 	}
 }
 
@@ -65,6 +70,24 @@ func (o *oracle) observePosts(ref entity.Ref, j *host.Job, out *entity.Outcome) 
 		if c != nil && ref.Kind == pb.Kind_CONVERSATION {
 			o.recordPostCall(c, reply)
 		}
+		if t := o.conversations[ref]; t != nil {
+			t.recordAlbumAudiences()
+		}
+	}
+}
+
+// recordAlbumAudiences replaces the requested audience of each album about a post with the stored one.
+func (t *conversationModel) recordAlbumAudiences() {
+	for seq := range t.posts.about {
+		row := t.posts.settings[seq]
+		readers := &pb.Readers{Kind: row.GetKind()}
+		for _, user := range slices.Sorted(maps.Keys(t.numbers)) {
+			if slices.Contains(row.GetChosen(), t.numbers[user]) {
+				readers.UserIds = append(readers.UserIds, user)
+			}
+		}
+		t.posts.readers[seq] = readers
+		t.posts.wasRestricted[seq] = t.posts.wasRestricted[seq] || t.audienceKind(seq) > pb.Readers_MEMBERS
 	}
 }
 
@@ -81,6 +104,7 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 		row := &pb.PostSettings{}
 		_ = row.UnmarshalVT(w.Val) // Another check reports invalid rows.
 		o.conversation(ref).posts.widened[last] = row.Widened
+		o.conversation(ref).posts.settings[last] = row
 	case "Comment":
 		row := &pb.Comment{}
 		_ = row.UnmarshalVT(w.Val) // Another check reports invalid rows.
@@ -134,6 +158,9 @@ func (o *oracle) recordPostCall(c *entity.Call, reply proto.Message) {
 		address(reply.(*pb.CreateMeetupResponse).Seq, req.Readers)
 	case *pb.CreateAlbumRequest:
 		address(reply.(*pb.CreateAlbumResponse).Seq, req.Readers)
+		if req.About != 0 {
+			forum().about[reply.(*pb.CreateAlbumResponse).Seq] = req.About
+		}
 	case *pb.ChangeAlbumRequest:
 		if req.Title != nil {
 			o.conversation(c.To).messages[req.Seq].content = albumPost(*req.Title)
@@ -235,6 +262,8 @@ func (t *conversationModel) mayReadPost(user string, seq uint64) bool {
 	switch {
 	case author == user:
 		return true
+	case t.exists(t.posts.about[seq]) && !t.mayReadPost(user, t.posts.about[seq]):
+		return false
 	case !t.isMember(user):
 		return kind == pb.Readers_PUBLIC && t.mayReadPublic(user) && o.mayReach(tenant, author, user, true) && !t.postedAsMinor(seq)
 	case kind <= pb.Readers_MEMBERS:

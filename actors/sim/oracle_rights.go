@@ -143,12 +143,18 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 // recordOriginal records the markers in an edited or revoked message if the admin log may retain them.
 func (t *conversationModel) recordOriginal(seq uint64, after *pb.Content) {
 	_, copied := t.copies[seq]
-	if !t.group || !t.large && !t.channel && !t.posts.tribe || copied || t.timers.expiries[seq].ttl != 0 || t.messages[seq] == nil {
+	chat := t
+	retains := t.large || t.channel || t.posts.tribe
+	if t.posts.post != 0 {
+		chat = t.posts.parent
+		retains = true // A group can become large before the thread's tell arrives.
+	}
+	if !chat.group || !retains || copied || t.timers.expiries[seq].ttl != 0 || t.messages[seq] == nil {
 		return
 	}
 	raw, _ := proto.Marshal(&pb.AdminLogEntry{Before: t.messages[seq].content, After: after}) // The content has already been marshaled once.
 	for _, text := range markerPattern.FindAllString(string(raw), -1) {
-		t.rights.originals[text] = true
+		chat.rights.originals[text] = true
 	}
 }
 

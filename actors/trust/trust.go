@@ -94,6 +94,7 @@ func AddEntry(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	entry.At = tx.Now().UnixMilli()
 	Entries.Put(tx, pb.CaseEntryKey{Seq: entry.Seq}, entry)
 	AddUser(tx, entry.Author)
+	AddUser(tx, entry.Evidence.GetImportedBy())
 	retainFiles(tx, c, entry)
 }
 

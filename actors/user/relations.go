@@ -1,15 +1,20 @@
 package user
 
 import (
+	"iter"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-// Contacts and privacy exceptions refer to a user ID, and must be deleted when that
+// Contacts, privacy exceptions and recommendation feedback refer to a user ID, and must be deleted when that
 // user is erased. While any of them exists, each of the two users stores a DataLocation that points to the
 // other. No method or event exposes this relation.
 
-// SyncRelation updates the relation with the user numbered other. Call it after changing a contact or
+// RecommendationFeedback stores the user's ratings. Only the discovery feature writes to it.
+var RecommendationFeedback = entity.TableBy[pb.RecommendationFeedbackKey]()
+
+// SyncRelation updates the relation with the user numbered other. Call it after changing a contact, feedback or
 // an exception for that user. It sends at most one tell.
 func SyncRelation(tx *entity.Tx, other uint64) {
 	now := grantsPrivilege(tx, other)
@@ -21,8 +26,19 @@ func SyncRelation(tx *entity.Tx, other uint64) {
 	})
 }
 
+// RelationsAfter yields the relations with the users whose number is greater than after, in order.
+func RelationsAfter(v entity.Viewer, after uint64) iter.Seq2[uint64, *pb.DataLocation] {
+	return func(yield func(uint64, *pb.DataLocation) bool) {
+		for key, tie := range DataLocations.ScanRange(v, dataLocationKey(refByNumber(v, after+1)), dataLocationKey(refByNumber(v, 1<<entity.NumberBits))) {
+			if !yield(key.Entity.Number, tie) {
+				return
+			}
+		}
+	}
+}
+
 func grantsPrivilege(v entity.Viewer, other uint64) bool {
-	if Contacts.Has(v, pb.SavedContactKey{User: other}) {
+	if Contacts.Has(v, pb.SavedContactKey{User: other}) || RecommendationFeedback.Has(v, pb.RecommendationFeedbackKey{Item: other}) {
 		return true
 	}
 	for key := range Rules.Scan(v, nil) {

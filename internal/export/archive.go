@@ -103,13 +103,16 @@ func (w *writer) writeOtherEntities() error {
 		}
 		more = last != nil
 		for _, ref := range places {
-			if done[ref] || ref.Kind == pb.Kind_CONVERSATION && !w.includesConversation(ref.ID) {
+			if done[ref] {
 				continue
 			}
 			done[ref] = true
-			if ref.Kind == pb.Kind_CONVERSATION {
+			included, err := w.includes(ref)
+			switch {
+			case !included:
+			case ref.Kind == pb.Kind_CONVERSATION:
 				err = w.chat(ref)
-			} else {
+			default:
 				err = w.rows(w.you, ref)
 			}
 			if err != nil {

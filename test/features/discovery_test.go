@@ -26,7 +26,7 @@ func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	me := s.createListedPage("reader", "Canary")
-	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
+	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2})
 	pol, _ := policy.Profile("easemob")
 	s.SetPolicy(pol)
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
@@ -34,9 +34,9 @@ func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
 			t.Errorf("%s is refused with %v", method, refused)
 		}
 	}
-	for _, purpose := range []string{"listed_page", "recommendations"} {
+	for purpose, version := range map[string]uint32{"listed_page": 1, "recommendations": 2} {
 		do[*pb.WithdrawConsentResponse](s, me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: purpose})
-		if _, refused := s.Try(me, "Consents.Give", &pb.GiveConsentRequest{Purpose: purpose, Version: 1}); refused == nil {
+		if _, refused := s.Try(me, "Consents.Give", &pb.GiveConsentRequest{Purpose: purpose, Version: version}); refused == nil {
 			t.Errorf("somebody can agree to %s", purpose)
 		}
 	}
@@ -523,7 +523,7 @@ func TestDiscovery_SearchAndRecommendationsShareRateLimit(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	me := s.SignUp("reader")
-	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
+	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2})
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
 		if got := s.CallInternal(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 15 || got[0].Every != 4*time.Second {
 			t.Errorf("%s spends %v", method, got)
@@ -549,7 +549,7 @@ func TestDiscovery_HiddenTribeCausesNoRecommendation(t *testing.T) {
 	p := newPushFixture(t)
 	own := p.run("ann", "Tribes.Create", `request_id: "2" name: "Shelter" visibility: PUBLIC tags: "help"`).(*pb.CreateTribeResponse).ConversationId
 	p.run("cat", "Tribes.Create", `request_id: "2" name: "Helpers" visibility: PUBLIC tags: "help"`)
-	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 1`)
+	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 2`)
 	for hidden, want := range []int{1, 0} {
 		p.run("ann", "Dialogs.SetHidden", "conversation_id: %d hidden: %t", own, hidden == 1)
 		if got := p.run("ann", "Discovery.Recommend", "").(*pb.RecommendResponse).Recommended; len(got) != want {
@@ -562,7 +562,7 @@ func TestDiscovery_RepeatedDisinterestMutesTag(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	p.run("ann", "Tribes.Create", `request_id: "own" name: "Own" visibility: PUBLIC tags: "golf"`)
-	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 1`)
+	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 2`)
 	for i := range 5 {
 		p.run("cat", "Tribes.Create", `request_id: "golf%d" name: "Golf %d" visibility: PUBLIC tags: "golf"`, i, i)
 	}
@@ -586,7 +586,7 @@ func TestDiscovery_OnlyDisinterestInTribeHidesItsEvents(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	p.run("ann", "Tribes.Create", `request_id: "own" name: "Own" visibility: PUBLIC tags: "boats"`)
-	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 1`)
+	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 2`)
 	tribe := p.run("cat", "Tribes.Create", `request_id: "2" name: "Sailors" visibility: PUBLIC tags: "boats"`).(*pb.CreateTribeResponse).ConversationId
 	p.run("cat", "Meetups.Create", `conversation_id: %d title: "Regatta" zone: "UTC" starts: "2026-01-10T10:00" ends: "2026-01-10T12:00"
 		readers{kind: PUBLIC}`, tribe)
@@ -601,7 +601,7 @@ func TestDiscovery_OnlyDisinterestInTribeHidesItsEvents(t *testing.T) {
 func TestDiscovery_FeedbackIsLimitedAndPaged(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 1`)
+	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 2`)
 	for id := range 510 {
 		p.run("ann", "Discovery.SetFeedback", "conversation_id: %d rating: INTERESTED", id+1)
 	}

@@ -77,7 +77,7 @@ func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
 		}
 	}
 	s.SetLimit("query_asks", 200)
-	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
+	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2})
 	feed := do[*pb.ListFeedResponse](s, me, "Feed.List", &pb.ListFeedRequest{})
 	found := do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "walk"})
 	picked := do[*pb.RecommendResponse](s, me, "Discovery.Recommend", &pb.RecommendRequest{})

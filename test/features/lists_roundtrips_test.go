@@ -29,7 +29,7 @@ func newListFixture(s *server) *listFixture {
 	f.meetup = s.createMeetup(owner, f.tribe, "Walk", pb.Readers_PUBLIC)
 	f.album = f.call(owner, "Albums.Create", `$tribe title: "Caves" shared: true`).(*pb.CreateAlbumResponse).Seq
 	f.poll = f.call(f.reader, "Polls.Create", `$tribe question: "Tea?" options: "yes"`).(*pb.CreatePollResponse).Seq
-	f.call(f.reader, "Consents.Give", `purpose: "recommendations" version: 1`)
+	f.call(f.reader, "Consents.Give", `purpose: "recommendations" version: 2`)
 	s.showNearby("reader", cellAt(louvre), 600)
 	return f
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/policy"
 	"kith/internal/llm/fake"
 	"kith/internal/server"
 	"kith/internal/server/servertest"
@@ -52,7 +53,8 @@ func newAssistantFixture(t *testing.T, model *fake.Server, settings ...string) *
 
 func (a *assistantFixture) consent(t *testing.T, user, purpose string) {
 	t.Helper()
-	a.callOK(t, user, "Consents.Give", `{"purpose":%q,"version":1}`, purpose)
+	declared, _ := policy.PurposeOf(purpose)
+	a.callOK(t, user, "Consents.Give", `{"purpose":%q,"version":%d}`, purpose, declared.Version)
 }
 
 // callOK makes a call, and returns the reply.

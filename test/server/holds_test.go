@@ -188,6 +188,30 @@ func TestHold_IsNarrowedAndHiddenFromTheUser(t *testing.T) {
 	servertest.Response{Text: unzip(t, own)}.WantNot(t, fmt.Sprint(c.id), "Order 17", "LEGAL", "OperatorExport")
 }
 
+func TestHold_IncludesTheThreadsOfAChat(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	type conversation struct {
+		ID json.Number `json:"conversation_id"`
+	}
+	createWithReply := func(name string) json.Number {
+		var group, thread conversation
+		s.MustCall(t, "ann", "Groups.Create", fmt.Sprintf(`{"name":%q}`, name), &group)
+		s.SendText(t, "ann", group.ID, name+" root")
+		s.MustCall(t, "ann", "Comments.Open", fmt.Sprintf(`{"conversation_id":%s,"seq":2}`, group.ID), &thread)
+		s.SendText(t, "ann", thread.ID, name+" reply")
+		return group.ID
+	}
+	group := createWithReply("held")
+	createWithReply("excluded")
+
+	c := s.openLegalCase(t)
+	c.decide(fmt.Sprintf(`"outcome":"HOLD","scope":{"conversation_ids":[%s]}`, group))
+	held := c.disclose()
+	wantContains(t, "the copy", held, "held root", "held reply")
+	servertest.Response{Text: held}.WantNot(t, "excluded root", "excluded reply")
+}
+
 func TestHold_AbortsACorruptDownload(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/limiter"
+	"kith/actors/pb"
 	"kith/internal/server/servertest"
 )
 
@@ -37,6 +38,16 @@ func TestImportConvert_RequiresThePolicy(t *testing.T) {
 	t.Parallel()
 	ann := startServer(t, t.TempDir(), "tenants.demo.policy.user_imports=false").clientFor(t, "ann")
 	ann.request("POST", "/v1/imports/convert", []byte("31/12/24, 10:00 - Bob: Hello")).Want(t, 403, "user_imports_disabled")
+}
+
+func TestImportConvert_RejectsLimitedUser(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	s.MustCall(t, "eve", "Profiles.Change", `{"first_name":"Eve"}`, &struct{}{})
+	limit := &pb.ImposeSanctionRequest{Sanction: &pb.Sanction{Kind: pb.Sanction_LIMITED, CaseId: 1, Automated: true}}
+	_, err := s.CallAs(entity.UserCaller(s.Tenants.Named("demo").Number, "eve", ""), "Sanctions.Impose", limit)
+	must(t, err)
+	s.Post(t, "imports/convert", "31/12/24, 10:00 - Bob: Hello", bearer(s.DeviceToken(t, "eve", "laptop", 0))...).Want(t, 403, "account_limited")
 }
 
 // The fixture of TestPools_OnePartyCannotStarveAnother checks messages with a webhook, which disables user imports.

@@ -899,7 +899,7 @@ const screens = ({
     'tribes-recommended': [
       '#/t/recommended',
       async (page) => {
-        await ann.call('Consents.Give', { purpose: 'recommendations', version: 1 });
+        await ann.call('Consents.Give', { purpose: 'recommendations', version: 2 });
         await page.locator('.recommendation').first().waitFor();
       },
     ],

@@ -14,6 +14,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/limiter"
+	"kith/actors/trust"
 	"kith/gateway/httpapi"
 	"kith/internal/chatexport"
 )
@@ -54,6 +55,9 @@ func (s *Service) Mount(h *httpapi.Server) error {
 func (s *Service) convert(x *httpapi.Exchange) *httpapi.Problem {
 	if p := x.Policy(); p == nil || !conversation.AllowsUserImports(p) {
 		return httpapi.ProblemOf(conversation.ErrUserImportsDisabled)
+	}
+	if x.Caller.Limited { // Imports.Group would reject the result.
+		return httpapi.ProblemOf(trust.ErrAccountLimited)
 	}
 	slot, err := s.slots.Take(limiter.PartyOf(x.Caller), 1)
 	if err != nil {

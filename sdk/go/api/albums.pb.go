@@ -266,7 +266,8 @@ type CreateAlbumRequest struct {
 	Readers *Readers `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"`
 	// Lets every member who can read the album add items. Available only in tribes.
 	Shared bool `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`
-	// Optional. The seq of a related post, such as a meetup.
+	// Optional. The seq of a related post, such as a meetup, but not of another album. `readers` is narrowed to the
+	// audience of that post.
 	About         uint64 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

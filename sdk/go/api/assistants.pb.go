@@ -96,7 +96,7 @@ const (
 	AnswerReceipt_TALK AnswerReceipt_Field = 2
 	// The texts, links and times of the sources, the dates of meetups, and the names of their conversations.
 	AnswerReceipt_MESSAGES AnswerReceipt_Field = 3
-	// The first names of the sources' authors and of the users they mention.
+	// The first word of the names of the sources' authors and of the users they mention.
 	AnswerReceipt_NAMES           AnswerReceipt_Field = 4
 	AnswerReceipt_TAGS            AnswerReceipt_Field = 5
 	AnswerReceipt_AREA            AnswerReceipt_Field = 6

@@ -70,7 +70,7 @@ const (
 	AdminLogEntry_ALL_DELETED AdminLogEntry_What = 22
 	// `name` is the decision.
 	AdminLogEntry_REPORT_DECIDED AdminLogEntry_What = 23
-	// `user_id` is the comment's author and `seq` is its post. The text is not logged.
+	// `user_id` is the comment's author and `seq` is its post. Used if the text is not retained.
 	AdminLogEntry_COMMENT_DELETED AdminLogEntry_What = 24
 	// `seq` identifies the album.
 	AdminLogEntry_ALBUM_ITEM_REMOVED AdminLogEntry_What = 30
@@ -186,8 +186,12 @@ type AdminLogEntry struct {
 	Seq uint64 `protobuf:"varint,13,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The message's original content, if it is retained (see `originals_kept_ms` in GetGroupResponse). Its
 	// files cannot be downloaded.
-	Before        *Content `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
-	After         *Content `protobuf:"bytes,15,opt,name=after,proto3" json:"after,omitempty"`
+	Before *Content `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
+	After  *Content `protobuf:"bytes,15,opt,name=after,proto3" json:"after,omitempty"`
+	// For an edited or deleted reply or comment, the ID of its thread. `seq` is then the thread's root.
+	ThreadId uint64 `protobuf:"varint,16,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"`
+	// The seq of the reply in that thread.
+	ReplySeq      uint64 `protobuf:"varint,17,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -327,11 +331,25 @@ func (x *AdminLogEntry) GetAfter() *Content {
 	return nil
 }
 
+func (x *AdminLogEntry) GetThreadId() uint64 {
+	if x != nil {
+		return x.ThreadId
+	}
+	return 0
+}
+
+func (x *AdminLogEntry) GetReplySeq() uint64 {
+	if x != nil {
+		return x.ReplySeq
+	}
+	return 0
+}
+
 var File_kith_api_v1_audit_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x17kith/api/v1/audit.proto\x12\vkith.api.v1\x1a\x1ekith/api/v1/conversation.proto\x1a\x1akith/api/v1/messages.proto\"\xa5\a\n" +
+	"\x17kith/api/v1/audit.proto\x12\vkith.api.v1\x1a\x1ekith/api/v1/conversation.proto\x1a\x1akith/api/v1/messages.proto\"\xdf\a\n" +
 	"\rAdminLogEntry\x123\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1f.kith.api.v1.AdminLogEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -348,7 +366,9 @@ const file_kith_api_v1_audit_proto_rawDesc = "" +
 	"\x03how\x18\f \x01(\x0e2\x1a.kith.api.v1.Admission.HowR\x03how\x12\x10\n" +
 	"\x03seq\x18\r \x01(\x04R\x03seq\x12,\n" +
 	"\x06before\x18\x0e \x01(\v2\x14.kith.api.v1.ContentR\x06before\x12*\n" +
-	"\x05after\x18\x0f \x01(\v2\x14.kith.api.v1.ContentR\x05after\"\xb4\x03\n" +
+	"\x05after\x18\x0f \x01(\v2\x14.kith.api.v1.ContentR\x05after\x12\x1b\n" +
+	"\tthread_id\x18\x10 \x01(\x04R\bthreadId\x12\x1b\n" +
+	"\treply_seq\x18\x11 \x01(\x04R\breplySeq\"\xb4\x03\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

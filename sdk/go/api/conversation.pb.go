@@ -140,7 +140,7 @@ const (
 	JoinRule_INVITED JoinRule = 1
 	// Anyone who knows the conversation's ID can join.
 	JoinRule_OPEN JoinRule = 2
-	// Users can be invited, or can send a join request if they know the conversation's ID.
+	// A member with the APPROVE right must invite the user, or approve their join request.
 	JoinRule_BY_REQUEST JoinRule = 3
 )
 

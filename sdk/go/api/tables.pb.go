@@ -154,7 +154,8 @@ var BotsMenu = Method[BotMenuRequest, BotMenuResponse]{MethodInfo{Name: "Bots.Me
 // with `button_not_found` unless `data` is in the message's current keyboard.
 var BotsPress = Method[PressButtonRequest, PressButtonResponse]{MethodInfo{Name: "Bots.Press"}}
 
-// BotsDisclosed lists the caller's messages that a bot in the conversation can see, newest first.
+// BotsDisclosed lists the caller's messages that a bot in the conversation can see, newest first. The caller's
+// replies in a group's threads follow, starting with the newest thread.
 var BotsDisclosed = Method[DisclosedMessagesRequest, DisclosedMessagesResponse]{MethodInfo{Name: "Bots.Disclosed", Query: true}}
 
 // BotTokensCreateBot creates a bot that the caller owns, and returns its token. The username has 5 to 32 letters,
@@ -518,6 +519,9 @@ var GroupsActivity = Method[GroupActivityRequest, GroupActivityResponse]{MethodI
 // add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations
 // expire after `invitation_window`. Clients should handle `too_many_members` and
 // `daily_invitation_limit_reached`.
+//
+// If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a
+// join request, and bots and assistants are refused.
 var GroupsInvite = Method[InviteRequest, InviteResponse]{MethodInfo{Name: "Groups.Invite"}}
 
 // GroupsAdd makes up to `max_invites` users members immediately, without invitations or daily limits. It requires
@@ -674,7 +678,8 @@ var GroupsOwnRequests = Method[OwnJoinRequestsRequest, OwnJoinRequestsResponse]{
 
 // GroupsCreateLink creates an invite link that lets any user join unless they are banned. It requires the
 // INVITE right. The link stops working when its creator leaves or loses that right. A conversation can
-// have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`).
+// have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`). If the join
+// rule is BY_REQUEST, that member's links need approval.
 var GroupsCreateLink = Method[CreateInviteLinkRequest, CreateInviteLinkResponse]{MethodInfo{Name: "Groups.CreateLink"}}
 
 // GroupsLinks lists the caller's unexpired invite links. Callers with the APPROVE right see all members'
@@ -1038,6 +1043,8 @@ var PostsAudience = Method[PostAudienceRequest, PostAudienceResponse]{MethodInfo
 // PostsChange updates a post's audience, or turns its comments on or off. Only the author can change the
 // audience, which cannot be widened once the post has comments. The author and moderators can turn
 // comments off. If a moderator did so, only a moderator can turn them back on.
+//
+// An album about a post never has readers that the post lacks, so narrowing a post also narrows its albums.
 var PostsChange = Method[ChangePostRequest, ChangePostResponse]{MethodInfo{Name: "Posts.Change"}}
 
 // PostsView records that the caller has seen up to 20 posts. Each user, member or not, is counted once per

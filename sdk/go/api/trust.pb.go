@@ -1375,7 +1375,13 @@ type Evidence struct {
 	// Whether the reporter supplied the content, and the server could not verify it.
 	Unverified bool `protobuf:"varint,4,opt,name=unverified,proto3" json:"unverified,omitempty"`
 	// Whether the entry's author forwarded the content from another message.
-	Forwarded     bool `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
+	Forwarded bool `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
+	// Whether the message was imported. Unless it was edited since, its importer could have forged it.
+	Imported bool `protobuf:"varint,41,opt,name=imported,proto3" json:"imported,omitempty"`
+	// The user ID of the importer. Empty for the app's backend or an erased user.
+	ImportedBy string `protobuf:"bytes,42,opt,name=imported_by,json=importedBy,proto3" json:"imported_by,omitempty"`
+	// The name of an imported message's author, if the entry has no author.
+	AuthorName    string `protobuf:"bytes,43,opt,name=author_name,json=authorName,proto3" json:"author_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1443,6 +1449,27 @@ func (x *Evidence) GetForwarded() bool {
 		return x.Forwarded
 	}
 	return false
+}
+
+func (x *Evidence) GetImported() bool {
+	if x != nil {
+		return x.Imported
+	}
+	return false
+}
+
+func (x *Evidence) GetImportedBy() string {
+	if x != nil {
+		return x.ImportedBy
+	}
+	return ""
+}
+
+func (x *Evidence) GetAuthorName() string {
+	if x != nil {
+		return x.AuthorName
+	}
+	return ""
 }
 
 // A CaseDecision resolves a case. The fields after `statement` apply only to some outcomes.
@@ -1922,7 +1949,7 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"\tREJECTION\x10\b\x12\b\n" +
 	"\x04MOVE\x10\t\x12\r\n" +
 	"\tEXTENSION\x10\n" +
-	"\"\xab\x01\n" +
+	"\"\x89\x02\n" +
 	"\bEvidence\x12.\n" +
 	"\acontent\x18\x01 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x12\x17\n" +
 	"\asent_at\x18\x02 \x01(\x03R\x06sentAt\x12\x18\n" +
@@ -1930,7 +1957,12 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
 	"unverified\x12\x1c\n" +
-	"\tforwarded\x18( \x01(\bR\tforwarded\"\xbf\a\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\x12\x1a\n" +
+	"\bimported\x18) \x01(\bR\bimported\x12\x1f\n" +
+	"\vimported_by\x18* \x01(\tR\n" +
+	"importedBy\x12\x1f\n" +
+	"\vauthor_name\x18+ \x01(\tR\n" +
+	"authorName\"\xbf\a\n" +
 	"\fCaseDecision\x12;\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2!.kith.api.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x127\n" +

@@ -174,7 +174,10 @@ export interface Methods {
    * with `button_not_found` unless `data` is in the message's current keyboard.
    */
   'Bots.Press': [PressButtonRequest, PressButtonResponse];
-  /** Disclosed lists the caller's messages that a bot in the conversation can see, newest first. */
+  /**
+   * Disclosed lists the caller's messages that a bot in the conversation can see, newest first. The caller's
+   * replies in a group's threads follow, starting with the newest thread.
+   */
   'Bots.Disclosed': [DisclosedMessagesRequest, DisclosedMessagesResponse];
   /**
    * CreateBot creates a bot that the caller owns, and returns its token. The username has 5 to 32 letters,
@@ -512,6 +515,9 @@ export interface Methods {
    * add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations
    * expire after `invitation_window`. Clients should handle `too_many_members` and
    * `daily_invitation_limit_reached`.
+   *
+   * If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a
+   * join request, and bots and assistants are refused.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
   /**
@@ -683,7 +689,8 @@ export interface Methods {
   /**
    * CreateLink creates an invite link that lets any user join unless they are banned. It requires the
    * INVITE right. The link stops working when its creator leaves or loses that right. A conversation can
-   * have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`).
+   * have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`). If the join
+   * rule is BY_REQUEST, that member's links need approval.
    */
   'Groups.CreateLink': [CreateInviteLinkRequest, CreateInviteLinkResponse];
   /**
@@ -1056,6 +1063,8 @@ export interface Methods {
    * Change updates a post's audience, or turns its comments on or off. Only the author can change the
    * audience, which cannot be widened once the post has comments. The author and moderators can turn
    * comments off. If a moderator did so, only a moderator can turn them back on.
+   *
+   * An album about a post never has readers that the post lacks, so narrowing a post also narrows its albums.
    */
   'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /**
@@ -2825,7 +2834,7 @@ export type JoinRule =
   | 'INVITED'
   /** Anyone who knows the conversation's ID can join. */
   | 'OPEN'
-  /** Users can be invited, or can send a join request if they know the conversation's ID. */
+  /** A member with the APPROVE right must invite the user, or approve their join request. */
   | 'BY_REQUEST';
 
 export type RightKind =
@@ -3867,7 +3876,7 @@ export type AdminLogEntryWhat =
   | 'ALL_DELETED'
   /** `name` is the decision. */
   | 'REPORT_DECIDED'
-  /** `user_id` is the comment's author and `seq` is its post. The text is not logged. */
+  /** `user_id` is the comment's author and `seq` is its post. Used if the text is not retained. */
   | 'COMMENT_DELETED'
   /** `seq` identifies the album. */
   | 'ALBUM_ITEM_REMOVED';
@@ -3898,6 +3907,10 @@ export interface AdminLogEntry {
    */
   before?: Content;
   after?: Content;
+  /** For an edited or deleted reply or comment, the ID of its thread. `seq` is then the thread's root. */
+  thread_id?: number;
+  /** The seq of the reply in that thread. */
+  reply_seq?: number;
 }
 
 /**
@@ -4135,7 +4148,7 @@ export type AnswerReceiptField =
   | 'TALK'
   /** The texts, links and times of the sources, the dates of meetups, and the names of their conversations. */
   | 'MESSAGES'
-  /** The first names of the sources' authors and of the users they mention. */
+  /** The first word of the names of the sources' authors and of the users they mention. */
   | 'NAMES'
   | 'TAGS'
   | 'AREA'
@@ -7409,7 +7422,10 @@ export interface CreateAlbumRequest {
   readers?: Readers;
   /** Lets every member who can read the album add items. Available only in tribes. */
   shared?: boolean;
-  /** Optional. The seq of a related post, such as a meetup. */
+  /**
+   * Optional. The seq of a related post, such as a meetup, but not of another album. `readers` is narrowed to the
+   * audience of that post.
+   */
   about?: number;
 }
 
@@ -12823,7 +12839,7 @@ export interface SecurityNotice {
 
 /** A HoldScope selects the messages and attachments of a copy. Account data is always included. */
 export interface HoldScope {
-  /** Up to 100. Empty means all of the user's conversations. */
+  /** Up to 100, each with its threads. Empty means all of the user's conversations. */
   conversation_ids?: number[];
   /** Unix milliseconds, inclusive. Zero means no limit. */
   from?: number;
@@ -13137,6 +13153,12 @@ export interface Evidence {
   unverified?: boolean;
   /** Whether the entry's author forwarded the content from another message. */
   forwarded?: boolean;
+  /** Whether the message was imported. Unless it was edited since, its importer could have forged it. */
+  imported?: boolean;
+  /** The user ID of the importer. Empty for the app's backend or an erased user. */
+  imported_by?: string;
+  /** The name of an imported message's author, if the entry has no author. */
+  author_name?: string;
 }
 
 export type CaseDecisionOutcome =

@@ -367,7 +367,15 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 		return &pb.AllowsShowingResponse{}, nil
 	}
 	profile, _ := user.Profiles.Get(v)
-	return &pb.AllowsShowingResponse{Yes: true, FirstName: profile.GetFirstName()}, nil
+	return &pb.AllowsShowingResponse{Yes: true, FirstName: firstWord(profile.GetFirstName())}, nil
+}
+
+// firstWord returns a name up to its first space. Sign-up has one name field, so a first name often holds a full name.
+func firstWord(name string) string {
+	for word := range strings.FieldsSeq(name) {
+		return word
+	}
+	return ""
 }
 
 func authorAllows(v *entity.View, req *pb.QuotedAuthor) (*pb.AuthorAllowsResponse, error) {

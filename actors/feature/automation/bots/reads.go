@@ -1,7 +1,6 @@
 package bots
 
 import (
-	"cmp"
 	"slices"
 
 	"kith/actors/conversation"
@@ -9,9 +8,6 @@ import (
 	"kith/actors/pb"
 	"kith/actors/user"
 )
-
-// maxDisclosedScan limits the messages that one page of Bots.Disclosed examines.
-const maxDisclosedScan = 500
 
 func readBatch(v *entity.View, req *pb.BotReadBatchRequest) (*pb.BotReadBatchResponse, error) {
 	resp := &pb.BotReadBatchResponse{}
@@ -147,32 +143,4 @@ func readUser(v *entity.View, req *pb.BotReadUserRequest) (*pb.BotUser, error) {
 		found.DirectId = v.DirectNumber(account.UserId, v.Caller().User)
 	}
 	return found, nil
-}
-
-func disclosed(v *entity.View, req *pb.DisclosedMessagesRequest) (*pb.DisclosedMessagesResponse, error) {
-	if _, err := conversation.RequireMember(v); err != nil {
-		return nil, err
-	}
-	if !entity.IsBot(req.BotId) {
-		return nil, user.ErrBotNotFound
-	}
-	before, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
-	if err != nil {
-		return nil, err
-	}
-	resp := &pb.DisclosedMessagesResponse{}
-	scanned := 0
-	own, bot := v.ReadScope(v.Caller()), v.ReadScope(v.Person(req.BotId))
-	for e := range conversation.ScanIntervals(v, own, cmp.Or(before, v.Head().Seq+1)) {
-		if e.By == v.Caller().User && own.Allows(e.Seq) && bot.Allows(e.Seq) {
-			resp.Messages = append(resp.Messages, conversation.Quote(v, e, e.Body.(*pb.MessageSent)))
-		}
-		scanned++
-		if scanned == maxDisclosedScan || len(resp.Messages) == limit {
-			resp.Cursor = entity.Cursor(e.Seq)
-			break
-		}
-	}
-	resp.Messages = withoutNils(resp.Messages)
-	return resp, nil
 }

@@ -26,6 +26,11 @@ func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, er
 	return &pb.AdminLogResponse{Acts: acts, Cursor: cursor}, nil
 }
 
+func auditReply(tx *entity.Tx, req *pb.AuditReplyRequest) (*pb.AuditReplyResponse, error) {
+	conversation.AuditReply(tx, req.Act)
+	return &pb.AuditReplyResponse{}, nil
+}
+
 func purgeLog(tx *entity.Tx, _ *pb.PurgeAdminLogRequest) (*pb.PurgeAdminLogResponse, error) {
 	conversation.PurgeAdminLog(tx)
 	return &pb.PurgeAdminLogResponse{}, nil

@@ -103,6 +103,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Query(pendingRequest),
 
 	entity.Query(adminLog),
+	entity.Command(auditReply),
 	entity.Command(purgeLog),
 	entity.After(audited[*pb.Pinned]),
 	entity.After(audited[*pb.Unpinned]),

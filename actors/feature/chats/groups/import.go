@@ -30,8 +30,29 @@ func importGroup(tx *entity.Tx, req *pb.ImportGroupRequest) (*pb.ImportChatRespo
 	if len(newcomers) > 0 && !conversation.AcceptsImports(&tx.View) { // The members may since have written what a newcomer must not read.
 		return nil, conversation.ErrImportRequiresNewChat
 	}
+	if err := requireNoBlocks(tx, newcomers); err != nil {
+		return nil, err
+	}
 	_, err := addDirectly(tx, newcomers)
 	return resp, err
+}
+
+// requireNoBlocks returns an error if one of the users has blocked the owner.
+func requireNoBlocks(tx *entity.Tx, users []string) error {
+	var asks []*pb.PersonStatusRequest
+	owner := ownerOf(tx)
+	for _, id := range users {
+		if !entity.ValidUserID(id) {
+			return entity.ErrInvalidUserID.With("member_ids")
+		}
+		asks = append(asks, &pb.PersonStatusRequest{UserId: id, Towards: owner})
+	}
+	for i, answer := range entity.AskAll[*pb.PersonStatusResponse](tx, asks) {
+		if answer.Reply.GetBlocks() { // addDirectly reports the users who do not exist.
+			return conversation.ErrUserNotAddable.With(users[i])
+		}
+	}
+	return nil
 }
 
 func validateImport(tx *entity.Tx, req *pb.ImportGroupRequest) error {

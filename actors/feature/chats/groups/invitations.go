@@ -114,12 +114,12 @@ func inviters(v entity.Viewer) []uint32 {
 	return append([]uint32{row.By}, row.Earlier...)
 }
 
-// isInvited reports whether the caller has a valid invitation. At least one inviter must still have the
-// INVITE right and must not have blocked the caller. For a minor, the invitation must also have been
+// isInvited reports whether the caller has an invitation that admits them. At least one inviter must still have the
+// INVITE right, must pass mayAdmit, and must not have blocked the caller. For a minor, the invitation must also have been
 // delivered.
 func isInvited(v entity.Viewer) bool {
 	each := entity.Each(v, inviters(v), func(number uint32) *pb.PersonStatusRequest {
-		if m, _ := conversation.Member(v, conversation.Name(v, number)); conversation.Can(v, m, pb.Right_INVITE) {
+		if m, _ := conversation.Member(v, conversation.Name(v, number)); mayAdmit(v, m) && conversation.Can(v, m, pb.Right_INVITE) {
 			return &pb.PersonStatusRequest{UserId: m.UserId}
 		}
 		return nil

@@ -115,6 +115,7 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 	}
 	resp := &pb.InviteResponse{}
 	sees := conversation.SeesMembers(tx, me)
+	admits := mayAdmit(tx, me)
 	var fresh, asked []string
 	for i, user := range users {
 		if slices.Contains(users[:i], user) {
@@ -122,8 +123,8 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 		}
 		m, there := conversation.Member(tx, user)
 		left := m != nil && !there && !entity.IsAutomated(user) // Bots and assistants cannot accept invitations.
-		will := slices.Contains(willing, user)
-		barred := !there && (!liftBans && banned(tx, user) || conversation.RequireEligible(tx, user) != nil)
+		will := admits && slices.Contains(willing, user)
+		barred := !there && (!liftBans && banned(tx, user) || conversation.RequireEligible(tx, user) != nil || !admits && entity.IsAutomated(user))
 		switch {
 		case there || barred:
 		case will && !left:
@@ -155,6 +156,11 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 		return resp, nil
 	}
 	return resp, admit(tx, joinMethod{how: pb.Admission_ADDED}, fresh...)
+}
+
+// mayAdmit reports whether m's invitations and links let users join without a moderator's approval.
+func mayAdmit(v entity.Viewer, m *pb.Member) bool {
+	return conversation.Of(v).GetJoinRule() != pb.JoinRule_BY_REQUEST || conversation.LocalRights(v, m).Has(pb.Right_APPROVE)
 }
 
 // admit makes users members, and clears their bans, invitations and join requests. Every join method ends
@@ -239,7 +245,7 @@ func joinMethodFor(v entity.Viewer, token string) (joinMethod, error) {
 	var w joinMethod
 	switch id, link := findLink(v, token); {
 	case closed(v) || outsideTribe(v):
-	case link != nil && !link.NeedsApproval:
+	case link != nil && !needsApproval(v, link):
 		w = joinMethod{pb.Admission_LINK, id}
 	case conversation.Of(v).JoinRule == pb.JoinRule_OPEN:
 		w.how = pb.Admission_OPEN

@@ -86,12 +86,18 @@ func requireRoomForLink(tx *entity.Tx, me *pb.Member) error {
 func linkItem(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink, withToken bool) *pb.InviteLinkItem {
 	item := &pb.InviteLinkItem{
 		LinkId: key.Id, Name: row.Name, By: conversation.Name(v, row.By), At: row.At, Until: row.Until,
-		MaxUses: row.MaxUses, Uses: row.Uses, NeedsApproval: row.NeedsApproval,
+		MaxUses: row.MaxUses, Uses: row.Uses, NeedsApproval: needsApproval(v, row),
 	}
 	if withToken {
 		item.Token = tokenOf(v, key, row)
 	}
 	return item
+}
+
+// needsApproval reports whether the users of a link must send a join request.
+func needsApproval(v entity.Viewer, link *pb.InviteLink) bool {
+	maker, _ := conversation.Member(v, conversation.Name(v, link.By))
+	return link.NeedsApproval || !mayAdmit(v, maker)
 }
 
 // tokenOf derives a link's token. The hash includes the creation time, because link IDs can be reused

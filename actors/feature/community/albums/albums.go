@@ -46,8 +46,7 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 }}
 
 const (
-	// entityType is the text entity type that marks a post's text as an album title.
-	entityType = "album"
+	entityType = conversation.AlbumEntityType
 	// maxTitleChars limits the length of an album title. It matches the limit for tribe names.
 	maxTitleChars = 100
 	// clearBatch limits the items deleted per Step. Each item can have two files to release.
@@ -70,21 +69,32 @@ func create(tx *entity.Tx, req *pb.CreateAlbumRequest) (*pb.CreateAlbumResponse,
 	if err := mayShare(tx, req.Shared); err != nil {
 		return nil, err
 	}
-	if req.About != 0 {
-		if _, _, err := conversation.Post(tx, req.About); err != nil {
-			return nil, err
-		}
+	about, err := findRelated(tx, req.About)
+	if err != nil {
+		return nil, err
 	}
 	content, err := titleContent(tx, req.Title)
 	if err != nil {
 		return nil, err
 	}
-	seq, err := conversation.Publish(tx, &pb.MessageSent{Content: content}, req.Readers)
+	seq, err := conversation.PublishAbout(tx, &pb.MessageSent{Content: content}, req.Readers, about)
 	if err != nil {
 		return nil, err
 	}
 	albums.Put(tx, pb.AlbumSettingsKey{Seq: seq}, &pb.AlbumSettings{Shared: req.Shared, About: req.About})
 	return &pb.CreateAlbumResponse{Seq: seq, At: tx.Now().UnixMilli()}, nil
+}
+
+// findRelated returns the post that a new album is about, or nil if seq is 0.
+func findRelated(v entity.Viewer, seq uint64) (*entity.Event, error) {
+	if seq == 0 {
+		return nil, nil
+	}
+	post, _, err := conversation.Post(v, seq)
+	if err == nil && albums.Has(v, pb.AlbumSettingsKey{Seq: seq}) {
+		return nil, entity.ErrFieldInvalid.With("about", "must not be an album")
+	}
+	return post, err
 }
 
 func mayShare(v entity.Viewer, shared bool) error {

@@ -48,6 +48,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(openThread),
 	entity.Query(listThreads),
 	entity.Query(threadState),
+	entity.Query(chatOf),
 	entity.Command(announceThread),
 	entity.Command(setFollowing),
 	entity.Command(markRead),
@@ -305,9 +306,6 @@ func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 		withdraw(tx, gone.Seq)
 		reviewFollowers(tx)
 		unindexComment(tx, gone.Seq)
-		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.IsTell() && author != "" && author != tx.Caller().User {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
-		}
 	}
 	return nil
 }

@@ -75,6 +75,10 @@ func threadState(v *entity.View, _ *pb.ThreadStateRequest) (*pb.ThreadResponse, 
 	return &pb.ThreadResponse{Thread: threadItem(v)}, nil
 }
 
+func chatOf(v *entity.View, _ *pb.ChatOfRequest) (*pb.ChatOfResponse, error) {
+	return &pb.ChatOfResponse{ChatId: conversation.ChatOf(v)}, nil
+}
+
 // listThreads implements Threads.List. It runs on the group or channel.
 func listThreads(v *entity.View, req *pb.ListThreadsRequest) (*pb.ListThreadsResponse, error) {
 	me, err := conversation.RequireMember(v)

@@ -70,6 +70,8 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Query(describeFeedback),
 	entity.Command(clearFeedback),
 	entity.Command(dismiss),
+	entity.Command(reviewRelations),
+	entity.Before(beforeForgetRelation),
 }, SimHints: entity.SimHints{Values: map[string][]string{
 	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "tags": {"kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
 }}}

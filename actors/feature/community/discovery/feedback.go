@@ -23,8 +23,6 @@ const (
 	mutedScore = -3
 )
 
-var feedback = entity.TableBy[pb.RecommendationFeedbackKey]()
-
 // setFeedback emits no event and uses no request ID, because either would leave a trace after the user deletes the entry.
 // It does not check that the item exists, so its reply reveals nothing.
 func setFeedback(tx *entity.Tx, req *pb.SetRecommendationFeedbackRequest) (*pb.SetRecommendationFeedbackResponse, error) {
@@ -42,19 +40,25 @@ func setFeedback(tx *entity.Tx, req *pb.SetRecommendationFeedbackRequest) (*pb.S
 		At:             tx.Now().UnixMilli(),
 	}
 	key := itemKey(refOf(tx, row))
-	exists := feedback.Has(tx, key)
+	exists := user.RecommendationFeedback.Has(tx, key)
 	if req.Rating == pb.SetRecommendationFeedbackRequest_RATING_UNSPECIFIED {
 		if exists {
-			feedback.Delete(tx, key)
+			user.RecommendationFeedback.Delete(tx, key)
+			syncRelation(tx, key)
 		}
 		return &pb.SetRecommendationFeedbackResponse{}, nil
 	}
 	if !exists {
-		for _, oldest := range user.KeysBeyondLatest(feedback.Scan(tx, nil), maxFeedback-1) {
-			feedback.Delete(tx, oldest)
+		for _, oldest := range user.KeysBeyondLatest(user.RecommendationFeedback.Scan(tx, nil), maxFeedback-1) {
+			user.RecommendationFeedback.Delete(tx, oldest)
+			syncRelation(tx, oldest)
 		}
 	}
-	feedback.Put(tx, key, row)
+	if row.UserId != "" && !ratesPeople(tx) {
+		scheduleRelationReview(tx, tx.Now().Add(relationReviewInterval), 0)
+	}
+	user.RecommendationFeedback.Put(tx, key, row)
+	syncRelation(tx, key)
 	return &pb.SetRecommendationFeedbackResponse{}, nil
 }
 
@@ -87,7 +91,7 @@ func listFeedback(tx *entity.Tx, req *pb.ListRecommendationFeedbackRequest) (*pb
 	if !ok {
 		return nil, entity.ErrInvalidCursor
 	}
-	rows := user.LatestFirst(feedback.Scan(tx, nil))
+	rows := user.LatestFirst(user.RecommendationFeedback.Scan(tx, nil))
 	page := &pb.DescribeFeedbackRequest{Feedback: rows[min(offset[0], uint64(len(rows))):]}
 	if len(page.Feedback) > maxFound {
 		page.Feedback = page.Feedback[:maxFound]
@@ -114,7 +118,7 @@ func clearFeedback(tx *entity.Tx, _ *pb.ClearRecommendationFeedbackRequest) (*pb
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	feedback.DeleteAll(tx, nil)
+	deleteAllFeedback(tx)
 	return &pb.ClearRecommendationFeedbackResponse{}, nil
 }
 

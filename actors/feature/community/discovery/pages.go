@@ -134,7 +134,7 @@ func onConsentGiven(tx *entity.Tx, given *pb.ConsentGiven) error {
 
 func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	if gone.Purpose == recommendPurpose.Name {
-		feedback.DeleteAll(tx, nil)
+		deleteAllFeedback(tx)
 		if err := user.WithdrawConsent(tx, browsingPurpose); err != nil {
 			return err
 		}

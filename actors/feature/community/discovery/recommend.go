@@ -12,7 +12,7 @@ import (
 
 // recommendPurpose is the consent for recommendations. Only feedback is stored: each recommendation
 // comes from a search for one tag or area.
-var recommendPurpose = policy.NewPurpose("recommendations", 1,
+var recommendPurpose = policy.NewPurpose("recommendations", 2,
 	"to recommend public tribes, events, posts and pages based on your interests, your feedback and your tribes", enabled)
 
 const (
@@ -37,7 +37,7 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 	ask := &pb.PickRecommendedRequest{
 		District:      req.District,
 		UseBrowsing:   user.Consented(tx, browsingPurpose),
-		Feedback:      user.LatestFirst(feedback.Scan(tx, nil)),
+		Feedback:      user.LatestFirst(user.RecommendationFeedback.Scan(tx, nil)),
 		IncludePeople: req.IncludePeople,
 	}
 	addOwnTribes(tx, ask)

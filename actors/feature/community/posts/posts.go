@@ -23,6 +23,8 @@ var Feature = entity.Feature{Name: "posts", Parts: []entity.Part{
 	entity.Query(get),
 
 	entity.Command(change),
+	entity.Command(fitAlbums),
+	entity.Before(beforeRevoke),
 	entity.Query(audience),
 	entity.Query(authorAudience),
 	entity.Query(following),
@@ -177,7 +179,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		Readers: &pb.Readers{Kind: cmp.Or(row.GetKind(), pb.Readers_MEMBERS)}, CommentsClosed: row.GetCommentsClosed(), PageOf: info.PageOf,
 		Forwarded: sent.Forwarded, Generated: sent.Generated,
 	}
-	if post.By == v.Caller().User {
+	if post.By == v.Caller().User && !inheritsReaders(v, post) {
 		for _, number := range row.GetChosen() {
 			if id := conversation.Name(v, number); id != "" {
 				item.Readers.UserIds = append(item.Readers.UserIds, id)

@@ -33,6 +33,9 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		if err := conversation.SetReaders(tx, row, req.Readers); err != nil {
 			return nil, err
 		}
+		if related := conversation.RelatedPost(tx, post); related != nil {
+			conversation.FitAudience(tx, row, post.By, related)
+		}
 	}
 	if req.CommentsClosed != nil {
 		if err := closeComments(tx, me, post, row, *req.CommentsClosed); err != nil {
@@ -50,6 +53,9 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	}
 	conversation.UpdatePostSettings(tx, req.Seq, row)
 	tx.Emit(&pb.PostChanged{Seq: req.Seq})
+	if req.Readers != nil {
+		fitAlbumsAfter(tx, req.Seq, req.Seq)
+	}
 	return &pb.ChangePostResponse{}, nil
 }
 

@@ -59,10 +59,12 @@ func requireHistoryReader(v entity.Viewer) (*pb.Member, error) {
 	return me, nil
 }
 
-// pendingClaims returns the claims that me may see. It omits those whose name was since taken or deleted.
+// pendingClaims returns the claims that me may see. It omits those whose name was since taken or deleted, and
+// those of former members.
 func pendingClaims(v *entity.View, me *pb.Member) (pending []*pb.ListImportedAuthorsResponse_Claim) {
 	add := func(c *pb.ImportedAuthorClaim) {
-		if author, ok := conversation.ImportedAuthors.Get(v, pb.ImportedAuthorKey{Author: c.GetAuthor()}); ok && author.UserId == "" {
+		_, isMember := conversation.Member(v, c.GetUserId())
+		if author, ok := conversation.ImportedAuthors.Get(v, pb.ImportedAuthorKey{Author: c.GetAuthor()}); ok && author.UserId == "" && isMember {
 			pending = append(pending, &pb.ListImportedAuthorsResponse_Claim{Author: c.Author, Name: author.Name, UserId: c.UserId})
 		}
 	}
@@ -133,7 +135,7 @@ func decideClaim(tx *entity.Tx, req *pb.DecideClaimRequest) (*pb.DecideClaimResp
 	isPending := pending.GetUserId() == req.UserId && pending.GetAuthor() == req.Author && pending != nil
 	_, isMember := conversation.Member(tx, req.UserId)
 	switch {
-	case !isPending && !(tx.Caller().IsTenant() && isMember && req.Confirm):
+	case !isMember, !isPending && !(tx.Caller().IsTenant() && req.Confirm):
 		return nil, errImportedAuthorNotFound
 	case !req.Confirm:
 		endClaim(tx, req.UserId)
@@ -193,6 +195,17 @@ func resetClients(tx *entity.Tx) {
 		tx.ResetClients()
 		tx.EmitAnonymous(&pb.ImportChanged{})
 	}
+}
+
+// onMemberExit ends the pending claim of a member who leaves or is removed.
+func onMemberExit[E interface {
+	entity.Message
+	GetUserId() string
+}](tx *entity.Tx, exit E) error {
+	if conversation.Of(tx).GetImportState() != nil {
+		endClaim(tx, exit.GetUserId())
+	}
+	return nil
 }
 
 func endClaim(tx *entity.Tx, userID string) {

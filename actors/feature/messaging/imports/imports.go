@@ -35,6 +35,8 @@ var Feature = entity.Feature{Name: "imports", Parts: []entity.Part{
 	entity.Query(listAuthors),
 	entity.Command(claim),
 	entity.Command(decideClaim),
+	entity.After(onMemberExit[*pb.MemberLeft]),
+	entity.After(onMemberExit[*pb.MemberRemoved]),
 	entity.Command(deleteAuthor),
 	entity.Command(updateAuthor),
 	entity.Verify(pb.Kind_CONVERSATION, check),
@@ -249,6 +251,9 @@ func withinCost(v entity.Viewer, messages []*pb.ImportMessage) []*pb.ImportMessa
 		if conversation.IsThread(v) {
 			cost += perReply
 		}
+		if conversation.IsPublic(v) { // for the spam check
+			cost++
+		}
 		if id := authorID(m.Author); !authors[id] {
 			authors[id] = true
 			cost += perAuthor
@@ -329,6 +334,7 @@ func (b *batch) add(d *draft) error {
 	recordAuthorship(tx, d.source.Author.GetUserId())
 	runHook(tx, "files", sent, d.source)
 	runHook(tx, "comments", sent, d.source)
+	runHook(tx, "automod", sent, d.source)
 	if !runHook(tx, "reactions", sent, d.source) {
 		d.warn(pb.ImportResult_REACTIONS_DROPPED)
 	}

@@ -155,7 +155,7 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, *pb.Poll, error) {
 func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err == nil && len(req.Options) > 0 { // Retracting a vote requires no right.
-		err = conversation.RequireNotDenied(tx, me, pb.Right_REACT)
+		err = conversation.RequireRight(tx, me, pb.Right_REACT)
 	}
 	if err != nil {
 		return nil, err

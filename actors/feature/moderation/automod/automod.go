@@ -20,6 +20,9 @@ import (
 var Feature = entity.Feature{Name: "automod", Parts: []entity.Part{
 	entity.After(onMessageSent),
 	entity.After(onMessageEdited),
+	entity.Define("automod", conversation.ImportHook(onImported)),
+	entity.After(onGroupChanged),
+	entity.Command(checkImported),
 	entity.Command(check),
 	entity.Query(inspect),
 	entity.Query(isStranger),
@@ -67,7 +70,7 @@ func flag(tx *entity.Tx, req *pb.FlagMessageRequest) (*pb.FlagMessageResponse, e
 	if sent == nil || !req.AboutSender && sent.Edited != req.Edited { // The new version gets its own review.
 		return &pb.FlagMessageResponse{}, nil
 	}
-	subject, _ := trust.MessageSubject(tx, req.Seq)
+	subject := trust.MessageSubject(tx, req.Seq)
 	subject.EditedAt = sent.EditedAt
 	if req.AboutSender {
 		subject = &pb.CaseSubject{Type: pb.CaseSubject_USER}
@@ -77,7 +80,7 @@ func flag(tx *entity.Tx, req *pb.FlagMessageRequest) (*pb.FlagMessageResponse, e
 	trust.Report(tx, &pb.FileReportRequest{
 		Subject: subject, About: trust.Accused(tx, e, sent),
 		Report:   &pb.CaseEntry{Reason: req.Reason, Text: req.Note, StaffOnly: true},
-		Evidence: []*pb.CaseEntry{{Author: e.By, Evidence: &pb.Evidence{Content: pb.TextContent(text.Text, text.Entities...), SentAt: e.At}}},
+		Evidence: []*pb.CaseEntry{trust.MessageEvidence(tx, e, sent, pb.TextContent(text.Text, text.Entities...))},
 	})
 	return &pb.FlagMessageResponse{}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -124,7 +125,7 @@ func recentHours(v entity.Viewer) (hours []uint32) {
 
 func inspect(v *entity.View, req *pb.InspectSpamRequest) (*pb.InspectSpamResponse, error) {
 	e, sent := userMessage(v, req.Seq)
-	if sent == nil || e.By != v.Caller().User || !reachesStrangers(v, req.Seq) {
+	if sent == nil || trust.Accused(v, e, sent) != v.Caller().User || !reachesStrangers(v, req.Seq) {
 		return &pb.InspectSpamResponse{}, nil
 	}
 	words := wordsOf(sent.Content)

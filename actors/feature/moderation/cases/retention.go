@@ -134,6 +134,10 @@ func eraseUsers(tx *entity.Tx, c *pb.Case, users []pb.CaseUserKey) {
 			entry = entry.CloneVT()
 			entry.Author = ""
 			trust.Entries.Put(tx, key, entry)
+		case isErased(entry.Evidence.GetImportedBy()):
+			entry = entry.CloneVT()
+			entry.Evidence.ImportedBy = ""
+			trust.Entries.Put(tx, key, entry)
 		}
 	}
 	for _, id := range []*string{&c.About, &c.Assignee, &c.FirstReviewer} {

@@ -133,18 +133,19 @@ func quoteMessage(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReport
 }
 
 func messageReport(v *entity.View, event *entity.Event, message *pb.MessageSent) *pb.FileReportRequest {
-	entry := messageEvidence(event, message)
+	entry := messageEvidence(v, event, message)
 	report := &pb.FileReportRequest{About: trust.Accused(v, event, message), ForStaff: entry.StaffOnly, Evidence: []*pb.CaseEntry{entry}}
-	report.Subject, report.TribeId = trust.MessageSubject(v, event.Seq)
+	report.Subject = trust.MessageSubject(v, event.Seq)
+	report.TribeId = conversation.TribeOf(v)
 	report.Subject.EditedAt = message.EditedAt
 	return report
 }
 
 // messageEvidence copies a message. A view-once image is only for staff, or else a tribe's moderator could keep
 // one by reporting it.
-func messageEvidence(event *entity.Event, message *pb.MessageSent) *pb.CaseEntry {
+func messageEvidence(v *entity.View, event *entity.Event, message *pb.MessageSent) *pb.CaseEntry {
 	content := message.Content.CloneVT()
-	entry := &pb.CaseEntry{Author: event.By, Evidence: &pb.Evidence{Content: content, SentAt: event.At, Forwarded: message.Forwarded != nil}}
+	entry := trust.MessageEvidence(v, event, message, content)
 	if image := content.GetImage(); image.GetOnce() {
 		image.Once, entry.StaffOnly = false, true
 	}
@@ -173,7 +174,7 @@ func copyMessages(v *entity.View, scope entity.ReadScope, seqs []uint64) []*pb.C
 		if err != nil || message.Content == nil {
 			return &pb.CaseEntry{}
 		}
-		return messageEvidence(event, message)
+		return messageEvidence(v, event, message)
 	})
 }
 

@@ -62,8 +62,8 @@ func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	if !moderates || !conversation.MessageExists(tx, req.Seq) || tx.Event(req.Seq).By == tx.Caller().User {
 		return nil
 	}
-	subject, tribe := trust.MessageSubject(tx, req.Seq)
-	trust.Impose(tx, &pb.Case{About: tx.Event(req.Seq).By, Subject: subject, TribeId: tribe}, &pb.Sanction{Kind: pb.Sanction_REMOVED, Statement: req.Reason})
+	c := &pb.Case{About: tx.Event(req.Seq).By, Subject: trust.MessageSubject(tx, req.Seq), TribeId: conversation.TribeOf(tx)}
+	trust.Impose(tx, c, &pb.Sanction{Kind: pb.Sanction_REMOVED, Statement: req.Reason})
 	return nil
 }
 

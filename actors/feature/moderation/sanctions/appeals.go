@@ -162,7 +162,7 @@ func returnContent(tx *entity.Tx, c *pb.Case) {
 		return
 	}
 	for key, entry := range trust.Entries.Scan(tx, nil) {
-		if e := entry.Evidence; e != nil && !e.Context && !e.Unverified && entry.Author == c.About {
+		if e := entry.Evidence; e != nil && !e.Context && !e.Unverified && (entry.Author == c.About || e.ImportedBy == c.About) {
 			entry = entry.CloneVT()
 			entry.Party = c.About
 			trust.Entries.Put(tx, key, entry)

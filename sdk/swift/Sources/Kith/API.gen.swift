@@ -174,6 +174,9 @@ extension API {
         /// add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations
         /// expire after `invitation_window`. Clients should handle `too_many_members` and
         /// `daily_invitation_limit_reached`.
+        ///
+        /// If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a
+        /// join request, and bots and assistants are refused.
         public static var invite: APIMethod<InviteRequest, InviteResponse> { APIMethod("Groups.Invite") }
         /// Groups.InviteAll invites one page of the members of another conversation, following the rules of Invite.
         /// Sharing a conversation with more than `max_acquainted` members does not entitle the caller to add them
@@ -288,7 +291,8 @@ extension API {
         public static var ownRequests: APIMethod<OwnJoinRequestsRequest, OwnJoinRequestsResponse> { APIMethod("Groups.OwnRequests") }
         /// Groups.CreateLink creates an invite link that lets any user join unless they are banned. It requires the
         /// INVITE right. The link stops working when its creator leaves or loses that right. A conversation can
-        /// have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`).
+        /// have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`). If the join
+        /// rule is BY_REQUEST, that member's links need approval.
         public static var createLink: APIMethod<CreateInviteLinkRequest, CreateInviteLinkResponse> { APIMethod("Groups.CreateLink") }
         /// Groups.Links lists the caller's unexpired invite links. Callers with the APPROVE right see all members'
         /// links.
@@ -929,7 +933,7 @@ extension API {
         public static var allDeleted: Self { Self(rawValue: "ALL_DELETED") }
         /// `name` is the decision.
         public static var reportDecided: Self { Self(rawValue: "REPORT_DECIDED") }
-        /// `user_id` is the comment's author and `seq` is its post. The text is not logged.
+        /// `user_id` is the comment's author and `seq` is its post. Used if the text is not retained.
         public static var commentDeleted: Self { Self(rawValue: "COMMENT_DELETED") }
         /// `seq` identifies the album.
         public static var albumItemRemoved: Self { Self(rawValue: "ALBUM_ITEM_REMOVED") }
@@ -1102,7 +1106,7 @@ extension API {
         public static var invited: Self { Self(rawValue: "INVITED") }
         /// Anyone who knows the conversation's ID can join.
         public static var open: Self { Self(rawValue: "OPEN") }
-        /// Users can be invited, or can send a join request if they know the conversation's ID.
+        /// A member with the APPROVE right must invite the user, or approve their join request.
         public static var byRequest: Self { Self(rawValue: "BY_REQUEST") }
     }
 
@@ -1526,8 +1530,12 @@ extension API {
         /// files cannot be downloaded.
         @Indirect public var before: Content?
         @Indirect public var after: Content?
+        /// For an edited or deleted reply or comment, the ID of its thread. `seq` is then the thread's root.
+        public var threadId: UInt64
+        /// The seq of the reply in that thread.
+        public var replySeq: UInt64
 
-        public init(what: AdminLogEntryWhat = .unspecified, at: Int64 = 0, by: String = "", userId: String = "", name: String = "", from: String = "", to: String = "", allows: [RightKind] = [], denies: [RightKind] = [], until: Int64 = 0, role: Role = .unspecified, how: AdmissionHow = .unspecified, seq: UInt64 = 0, before: Content? = nil, after: Content? = nil) {
+        public init(what: AdminLogEntryWhat = .unspecified, at: Int64 = 0, by: String = "", userId: String = "", name: String = "", from: String = "", to: String = "", allows: [RightKind] = [], denies: [RightKind] = [], until: Int64 = 0, role: Role = .unspecified, how: AdmissionHow = .unspecified, seq: UInt64 = 0, before: Content? = nil, after: Content? = nil, threadId: UInt64 = 0, replySeq: UInt64 = 0) {
             self.what = what
             self.at = at
             self.by = by
@@ -1543,6 +1551,8 @@ extension API {
             self.seq = seq
             self.before = before
             self.after = after
+            self.threadId = threadId
+            self.replySeq = replySeq
         }
 
         public init(from decoder: any Decoder) throws {
@@ -1562,6 +1572,8 @@ extension API {
             self.seq = try json.decode("seq", 0)
             self.before = try json.decode("before", nil)
             self.after = try json.decode("after", nil)
+            self.threadId = try json.decode("thread_id", 0)
+            self.replySeq = try json.decode("reply_seq", 0)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -1581,6 +1593,8 @@ extension API {
             try json.encode("seq", self.seq, unless: 0)
             try json.encode("before", self.before, unless: nil)
             try json.encode("after", self.after, unless: nil)
+            try json.encode("thread_id", self.threadId, unless: 0)
+            try json.encode("reply_seq", self.replySeq, unless: 0)
         }
     }
 
@@ -12035,7 +12049,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "53db71b5a1c67e99"
+    static let schemaVersion = "b4f69745859cfd17"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

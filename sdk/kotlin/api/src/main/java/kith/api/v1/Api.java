@@ -175,7 +175,7 @@ public final class Api {
       return new Method<>("Bots.Press", PressButtonRequest.getDefaultInstance(), PressButtonResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Bots.Disclosed lists the caller's messages that a bot in the conversation can see, newest first. */
+    /** Bots.Disclosed lists the caller's messages that a bot in the conversation can see, newest first. The caller's replies in a group's threads follow, starting with the newest thread. */
     public static Method<DisclosedMessagesRequest, DisclosedMessagesResponse> disclosed() {
       return new Method<>("Bots.Disclosed", DisclosedMessagesRequest.getDefaultInstance(), DisclosedMessagesResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -650,7 +650,7 @@ public final class Api {
       return new Method<>("Groups.Activity", GroupActivityRequest.getDefaultInstance(), GroupActivityResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right. <p>A user receives an invitation instead of being added if their privacy settings do not let the caller add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations expire after `invitation_window`. Clients should handle `too_many_members` and `daily_invitation_limit_reached`. */
+    /** Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right. <p>A user receives an invitation instead of being added if their privacy settings do not let the caller add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations expire after `invitation_window`. Clients should handle `too_many_members` and `daily_invitation_limit_reached`. <p>If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a join request, and bots and assistants are refused. */
     public static Method<InviteRequest, InviteResponse> invite() {
       return new Method<>("Groups.Invite", InviteRequest.getDefaultInstance(), InviteResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -795,7 +795,7 @@ public final class Api {
       return new Method<>("Groups.OwnRequests", OwnJoinRequestsRequest.getDefaultInstance(), OwnJoinRequestsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Groups.CreateLink creates an invite link that lets any user join unless they are banned. It requires the INVITE right. The link stops working when its creator leaves or loses that right. A conversation can have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`). */
+    /** Groups.CreateLink creates an invite link that lets any user join unless they are banned. It requires the INVITE right. The link stops working when its creator leaves or loses that right. A conversation can have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`). If the join rule is BY_REQUEST, that member's links need approval. */
     public static Method<CreateInviteLinkRequest, CreateInviteLinkResponse> createLink() {
       return new Method<>("Groups.CreateLink", CreateInviteLinkRequest.getDefaultInstance(), CreateInviteLinkResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -1295,7 +1295,7 @@ public final class Api {
       return new Method<>("Posts.Audience", PostAudienceRequest.getDefaultInstance(), PostAudienceResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Posts.Change updates a post's audience, or turns its comments on or off. Only the author can change the audience, which cannot be widened once the post has comments. The author and moderators can turn comments off. If a moderator did so, only a moderator can turn them back on. */
+    /** Posts.Change updates a post's audience, or turns its comments on or off. Only the author can change the audience, which cannot be widened once the post has comments. The author and moderators can turn comments off. If a moderator did so, only a moderator can turn them back on. <p>An album about a post never has readers that the post lacks, so narrowing a post also narrows its albums. */
     public static Method<ChangePostRequest, ChangePostResponse> change() {
       return new Method<>("Posts.Change", ChangePostRequest.getDefaultInstance(), ChangePostResponse.getDefaultInstance(), 0, 2, 1);
     }
