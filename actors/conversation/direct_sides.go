@@ -237,6 +237,22 @@ func HasPendingRequest(v entity.Viewer, m *pb.Member) bool {
 	return asked != 0 && asked == m.GetNumber()
 }
 
+// FirstRequestMessage returns the seq of the first message of m's pending request that is not quiet, or 0 if there is
+// none.
+func FirstRequestMessage(v *entity.View, m *pb.Member) (seq uint64) {
+	asked := Of(v).AskedOrdinal
+	v.MessagesBefore(v.Head().Seq+1, func(e *entity.Event) bool { // MaxRequestMessages limits the scan.
+		if e.Ordinal() <= asked || e.Seq <= m.Since {
+			return false
+		}
+		if sent, _ := e.Body.(*pb.MessageSent); !IsQuiet(sent) {
+			seq = e.Seq
+		}
+		return true
+	})
+	return seq
+}
+
 // MaxRequestMessages limits the messages of a message request.
 var MaxRequestMessages = policy.NewInt("max_request_messages", 3, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
 	About: "limits the number of messages that a user can send before their message request is accepted. The default is enough " +

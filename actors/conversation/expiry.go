@@ -52,8 +52,8 @@ func expireOldest(tx *entity.Tx, last Position) {
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{}, pb.HiddenCountKey{Seq: last.Seq + 1})
 }
 
-// expireAmong marks each message from first to last as deleted. Sending a message implicitly advances its
-// author's read position, so that position is saved in the author's marker.
+// expireAmong marks each message from first to last as deleted. A message can be its author's
+// read position, so that position is saved in the author's marker.
 func expireAmong(tx *entity.Tx, first, last Position) {
 	var authors []string
 	wrote := map[string]Position{}
@@ -69,7 +69,7 @@ func expireAmong(tx *entity.Tx, first, last Position) {
 		return true
 	})
 	for _, user := range authors {
-		if m, ok := Member(tx, user); ok && wrote[user].Ordinal > readFrom(&tx.View, m).Ordinal {
+		if m, ok := Member(tx, user); ok && readsByWriting(tx, m) && wrote[user].Ordinal > readFrom(&tx.View, m).Ordinal {
 			advanceToOwn(tx, m, wrote[user])
 		}
 	}

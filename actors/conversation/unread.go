@@ -7,7 +7,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A message is unread if it follows the member's join and the last message that they read or sent, and has
+// A message is unread if it follows the member's join and read position, is not the member's own, and has
 // not been revoked, expired or deleted by the member. The unread count is a difference of ordinals minus
 // the deleted messages in a bitmap, so sending a message writes no per-member rows.
 
@@ -32,9 +32,8 @@ const (
 	// MaxUnread caps unread counts, since no client displays five digits.
 	MaxUnread = 9_999
 
-	// OwnMessageLookahead is how many messages past a read marker are searched for the member's own.
-	// Sending a message implies having read all earlier ones. To save a write on most sends, the marker is
-	// moved only if it, or the member's previous message, is at least this far behind.
+	// OwnMessageLookahead is how many messages are searched for a member's own. To save a write on most sends,
+	// the member's marker is updated only if the search would not reach the new message.
 	OwnMessageLookahead = 64
 
 	// markBlock is the number of messages per bitmap row, which takes up to 128 bytes.
@@ -75,21 +74,26 @@ func MessageAt(v *entity.View, seq uint64) (at Position) {
 
 // ReadPosition returns how far a current member has read.
 func ReadPosition(v *entity.View, m *pb.Member) Position {
+	return readPositionAt(v, m, v.Head().Ordinal)
+}
+
+// readPositionAt is like ReadPosition, but ignores m's messages after the given ordinal.
+func readPositionAt(v *entity.View, m *pb.Member, through uint64) Position {
 	from := readFrom(v, m)
-	if v.Head().Ordinal == from.Ordinal || isLurker(v, m) {
+	if through <= from.Ordinal || !readsByWriting(v, m) {
 		return from
 	}
-	if seq, ordinal := v.LastBy(m.Number, from.Seq, from.Ordinal+OwnMessageLookahead-1); seq != 0 {
+	if seq, ordinal := v.LastBy(m.Number, from.Seq, min(through, from.Ordinal+OwnMessageLookahead-1)); seq != 0 {
 		return Position{seq, ordinal}
 	}
 	return from
 }
 
-// isLurker reports whether m has sent no message recently. A lurker's next message always moves the
-// marker, so ReadPosition can skip searching past it. Most members of most conversations are lurkers.
-func isLurker(v entity.Viewer, m *pb.Member) bool {
+// readsByWriting reports whether m's messages after the marker advance m's read position. They do not if m is behind.
+// If m has sent no message recently, as is true of most members, there are none, because the next one moves the marker.
+func readsByWriting(v entity.Viewer, m *pb.Member) bool {
 	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
-	return row.GetWrote() == 0 || row.Ordinal >= row.Wrote+OwnMessageLookahead
+	return row.GetWrote() != 0 && row.Behind == 0 && row.Ordinal < row.Wrote+OwnMessageLookahead
 }
 
 // readFrom returns m's read position, ignoring messages that m sent after the marker. Expired and imported
@@ -103,22 +107,6 @@ func readFrom(v *entity.View, m *pb.Member) Position {
 	return later(at, Position{gone.GetSeq(), gone.GetOrdinal()})
 }
 
-// RecordOwnMessage records that m sent the latest message. It advances m's marker only if ReadPosition
-// would not find the message.
-func RecordOwnMessage(tx *entity.Tx, m *pb.Member) {
-	head := tx.Head()
-	if !signs(tx, m) || isLurker(tx, m) || head.Ordinal >= readFrom(&tx.View, m).Ordinal+OwnMessageLookahead {
-		advanceToOwn(tx, m, Position{head.Message, head.Ordinal})
-	}
-}
-
-// advanceToOwn moves m's marker to one of m's own messages.
-func advanceToOwn(tx *entity.Tx, m *pb.Member, own Position) {
-	row := Markers.Edit(tx, pb.ReadMarkerKey{Member: m.Number})
-	row.Wrote = own.Ordinal
-	advance(tx, m, row, own)
-}
-
 // AdvanceMarker moves m's read marker forward and deletes m's bitmap blocks that are now fully read.
 func AdvanceMarker(tx *entity.Tx, m *pb.Member, to Position) {
 	advance(tx, m, Markers.Edit(tx, pb.ReadMarkerKey{Member: m.Number}), to)
@@ -127,6 +115,9 @@ func AdvanceMarker(tx *entity.Tx, m *pb.Member, to Position) {
 func advance(tx *entity.Tx, m *pb.Member, row *pb.ReadMarker, to Position) {
 	was := row.Ordinal / markBlock
 	row.Read, row.Ordinal = to.Seq, to.Ordinal
+	if to.Ordinal >= min(tx.Head().Ordinal, row.Wrote+OwnMessageLookahead-1) { // No message that m sent while behind follows.
+		row.Behind = 0
+	}
 	Markers.Put(tx, pb.ReadMarkerKey{Member: m.Number}, row)
 	now := to.Ordinal / markBlock
 	if now == was {
@@ -151,6 +142,7 @@ func Unread(v *entity.View, m *pb.Member, read Position) (unread, mentions uint3
 	gone, mentioned := marks{}, marks{}
 	readMarks(v, 0, after, head, gone, mentioned)
 	readMarks(v, m.Number, after, head, gone, mentioned)
+	addRecentOwn(v, m, after, gone)
 	count := head - after - gone.count(after, head, nil)
 	return uint32(min(count, MaxUnread)), uint32(min(mentioned.count(after, head, gone), MaxUnread))
 }
@@ -195,6 +187,11 @@ func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
 	} else {
 		row.Bits[at] &^= bit
 	}
+	putBitmap(tx, key, row)
+}
+
+// putBitmap stores a block without its trailing zeros, or deletes it if it is empty.
+func putBitmap(tx *entity.Tx, key pb.MessageBitmapKey, row *pb.MessageBitmap) {
 	for len(row.Bits) > 0 && row.Bits[len(row.Bits)-1] == 0 {
 		row.Bits = row.Bits[:len(row.Bits)-1]
 	}
@@ -231,6 +228,11 @@ func (s marks) add(block uint64, bits []byte) {
 	for i, b := range bits {
 		s[block][i] |= b
 	}
+}
+
+func (s marks) set(ordinal uint64) {
+	s.add(ordinal/markBlock, nil)
+	s[ordinal/markBlock][ordinal%markBlock/8] |= 1 << (ordinal % 8)
 }
 
 func (s marks) has(ordinal uint64) bool {

@@ -8,9 +8,9 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 	if number == 0 {
 		return 0, 0 // Author 0 is the server.
 	}
-	if head := v.Head(); head.Ordinal <= through { // Search from the end: active members have written recently.
+	if head := v.Head(); head.Ordinal <= through+1 { // Search from the end: active members have written recently.
 		v.messagesBefore(head.Seq+1, func(row eventRow, h header) bool {
-			if row.seq > after && h.by == number {
+			if row.seq > after && h.ordinal <= through && h.by == number {
 				seq = row.seq
 				ordinal = h.ordinal
 			}
@@ -18,14 +18,18 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 		})
 		return seq, ordinal
 	}
+	v.EachBy(number, after, through, func(s, o uint64) { seq, ordinal = s, o })
+	return seq, ordinal
+}
+
+// EachBy yields a member's messages whose seq is greater than after and whose ordinal is at most through, oldest first.
+func (v *View) EachBy(number uint32, after, through uint64, yield func(seq, ordinal uint64)) {
 	v.messagesAfter(after, func(row eventRow, h header) bool {
 		if h.ordinal <= through && h.by == number {
-			seq = row.seq
-			ordinal = h.ordinal
+			yield(row.seq, h.ordinal)
 		}
 		return h.ordinal < through
 	})
-	return seq, ordinal
 }
 
 // LastCommitted returns the seq and revision of the last event with seq <= through and revision <= until,

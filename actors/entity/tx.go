@@ -18,6 +18,7 @@ type Tx struct {
 	View
 	memory     *Memory
 	head       Head
+	request    proto.Message    // the command's request; nil if the Step runs none
 	ahead      time.Duration    // how far Env.SystemTime is after now
 	restored   int64            // Env.RestoredAt
 	storeID    uint64           // Env.Incarnation
@@ -92,6 +93,7 @@ func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
 	tx := txPool.Get().(*Tx)
 	tx.memory = m
 	tx.head = m.head
+	tx.request = c.Req
 	tx.View = View{
 		ref: m.ref, caller: c.Caller, now: env.Now, policy: env.Policy, reg: r,
 		tx: tx, budget: StepReads.Of(env.Policy), scratch: m.scratch,
@@ -337,6 +339,9 @@ func (tx *Tx) Event(seq uint64) *Event {
 
 // Head returns the end of the log, including the events of this Step.
 func (tx *Tx) Head() Head { return tx.head }
+
+// Request returns the request of the running command, for a hook that serves many methods. Do not modify it.
+func (tx *Tx) Request() proto.Message { return tx.request }
 
 // encodeEvent encodes the row of an event, without joined fields.
 func encodeEvent(seq uint64, h *header, t *EventType, body Message) []byte {

@@ -31,7 +31,7 @@ type ListDialogsRequest struct {
 	Limit       uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                // The maximum number of dialogs. Defaults to, and is capped at, the policy's page size.
 	Archived    bool                   `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`                          // Return only archived dialogs.
 	PinnedFirst bool                   `protobuf:"varint,4,opt,name=pinned_first,json=pinnedFirst,proto3" json:"pinned_first,omitempty"` // Return pinned dialogs first, in pin order.
-	Totals      bool                   `protobuf:"varint,5,opt,name=totals,proto3" json:"totals,omitempty"`                              // Include unread totals for the whole list.
+	Totals      bool                   `protobuf:"varint,5,opt,name=totals,proto3" json:"totals,omitempty"`                              // Include unread totals for the whole list. The main list's totals include message requests.
 	People      bool                   `protobuf:"varint,6,opt,name=people,proto3" json:"people,omitempty"`                              // Include the cards of the users that the page refers to.
 	// Return only message requests: direct conversations that contain a message and that the caller has not
 	// accepted. Overrides `archived`.

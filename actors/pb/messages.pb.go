@@ -405,8 +405,12 @@ type SendRequest struct {
 	Silent            bool         `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"`                           // Notify the recipients without a sound.
 	Markup            *ReplyMarkup `protobuf:"bytes,8,opt,name=markup,proto3" json:"markup,omitempty"`                            // Only bots can set it.
 	Via               *ViaBot      `protobuf:"bytes,66,opt,name=via,proto3" json:"via,omitempty"`                                 // For an inline bot's result, the value from Inline.Prepare.
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The seq of the last message that the sender had seen when they wrote this one. Messages up to it are marked as
+	// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
+	// conversation marks all.
+	LastSeenSeq   uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendRequest) Reset() {
@@ -507,6 +511,13 @@ func (x *SendRequest) GetVia() *ViaBot {
 		return x.Via
 	}
 	return nil
+}
+
+func (x *SendRequest) GetLastSeenSeq() uint64 {
+	if x != nil {
+		return x.LastSeenSeq
+	}
+	return 0
 }
 
 // ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
@@ -824,6 +835,7 @@ type ForwardRequest struct {
 	ToConversationId  uint64   `protobuf:"varint,4,opt,name=to_conversation_id,json=toConversationId,proto3" json:"to_conversation_id,omitempty"`
 	AutoDeleteSeconds uint32   `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
 	Silent            bool     `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`                                                  // As in SendRequest.
+	LastSeenSeq       uint64   `protobuf:"varint,7,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`                   // As in SendRequest. It is a seq of the destination.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -898,6 +910,13 @@ func (x *ForwardRequest) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *ForwardRequest) GetLastSeenSeq() uint64 {
+	if x != nil {
+		return x.LastSeenSeq
+	}
+	return 0
 }
 
 type ForwardResponse struct {
@@ -5459,7 +5478,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12*\n" +
 	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x16\n" +
-	"\x06system\x18\x05 \x01(\bR\x06system\"\xae\x03\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\xd2\x03\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -5472,7 +5491,8 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"fileSource\x12\x16\n" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x122\n" +
 	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12!\n" +
-	"\x03via\x18B \x01(\v2\x0f.kith.v1.ViaBotR\x03via\"\x90\x01\n" +
+	"\x03via\x18B \x01(\v2\x0f.kith.v1.ViaBotR\x03via\x12\"\n" +
+	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\"\x90\x01\n" +
 	"\x06ViaBot\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x122\n" +
 	"\x06markup\x18\x02 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\x1d\n" +
@@ -5503,7 +5523,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
-	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\xe2\x01\n" +
+	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\x86\x02\n" +
 	"\x0eForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -5511,7 +5531,8 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12,\n" +
 	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
 	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
-	"\x06silent\x18\x06 \x01(\bR\x06silent\"%\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\x12\"\n" +
+	"\rlast_seen_seq\x18\a \x01(\x04R\vlastSeenSeq\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"T\n" +
 	"\x15ReadForForwardRequest\x12'\n" +

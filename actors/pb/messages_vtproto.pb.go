@@ -109,6 +109,7 @@ func (m *SendRequest) CloneVT() *SendRequest {
 	r.Silent = m.Silent
 	r.Markup = m.Markup.CloneVT()
 	r.Via = m.Via.CloneVT()
+	r.LastSeenSeq = m.LastSeenSeq
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -232,6 +233,7 @@ func (m *ForwardRequest) CloneVT() *ForwardRequest {
 	r.ToConversationId = m.ToConversationId
 	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	r.Silent = m.Silent
+	r.LastSeenSeq = m.LastSeenSeq
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -2087,6 +2089,11 @@ func (m *SendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xc2
 	}
+	if m.LastSeenSeq != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastSeenSeq))
+		i--
+		dAtA[i] = 0x48
+	}
 	if m.Markup != nil {
 		size, err := m.Markup.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -2441,6 +2448,11 @@ func (m *ForwardRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.LastSeenSeq != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastSeenSeq))
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.Silent {
 		i--
@@ -6876,6 +6888,9 @@ func (m *SendRequest) SizeVT() (n int) {
 		l = m.Markup.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.LastSeenSeq != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LastSeenSeq))
+	}
 	if m.FileSource != nil {
 		l = m.FileSource.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
@@ -7014,6 +7029,9 @@ func (m *ForwardRequest) SizeVT() (n int) {
 	}
 	if m.Silent {
 		n += 2
+	}
+	if m.LastSeenSeq != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LastSeenSeq))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9491,6 +9509,25 @@ func (m *SendRequest) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LastSeenSeq", wireType)
+			}
+			m.LastSeenSeq = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LastSeenSeq |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		case 56:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field FileSource", wireType)
@@ -10379,6 +10416,25 @@ func (m *ForwardRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Silent = bool(v != 0)
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LastSeenSeq", wireType)
+			}
+			m.LastSeenSeq = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LastSeenSeq |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

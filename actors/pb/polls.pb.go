@@ -38,6 +38,7 @@ type CreatePollRequest struct {
 	Reply             *Reply       `protobuf:"bytes,11,opt,name=reply,proto3" json:"reply,omitempty"`                                                     // As in SendRequest.
 	Silent            bool         `protobuf:"varint,12,opt,name=silent,proto3" json:"silent,omitempty"`                                                  // As in SendRequest.
 	Markup            *ReplyMarkup `protobuf:"bytes,13,opt,name=markup,proto3" json:"markup,omitempty"`                                                   // As in SendRequest.
+	LastSeenSeq       uint64       `protobuf:"varint,20,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`                   // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -161,6 +162,13 @@ func (x *CreatePollRequest) GetMarkup() *ReplyMarkup {
 		return x.Markup
 	}
 	return nil
+}
+
+func (x *CreatePollRequest) GetLastSeenSeq() uint64 {
+	if x != nil {
+		return x.LastSeenSeq
+	}
+	return 0
 }
 
 // PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
@@ -1296,7 +1304,7 @@ var File_actors_feature_messaging_polls_polls_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messaging_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/messaging/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe6\x03\n" +
+	"*actors/feature/messaging/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x8a\x04\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1312,7 +1320,8 @@ const file_actors_feature_messaging_polls_polls_proto_rawDesc = "" +
 	" \x01(\rR\x11autoDeleteSeconds\x12$\n" +
 	"\x05reply\x18\v \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x16\n" +
 	"\x06silent\x18\f \x01(\bR\x06silent\x122\n" +
-	"\x06markup\x18\r \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\"J\n" +
+	"\x06markup\x18\r \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\"\n" +
+	"\rlast_seen_seq\x18\x14 \x01(\x04R\vlastSeenSeq\"J\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12&\n" +
 	"\vexplanation\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\vexplanation\"6\n" +

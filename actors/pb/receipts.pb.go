@@ -357,6 +357,112 @@ func (x *ReadersResponse) GetDelivered() []string {
 	return nil
 }
 
+type ReadThroughRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the caller's latest message.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReadThroughRequest) Reset() {
+	*x = ReadThroughRequest{}
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadThroughRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadThroughRequest) ProtoMessage() {}
+
+func (x *ReadThroughRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadThroughRequest.ProtoReflect.Descriptor instead.
+func (*ReadThroughRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReadThroughRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ReadThroughRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type ReadThroughResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Another member has read the messages up to this seq, which is at most the requested one.
+	// Whether the caller gets no group receipts here: their own are off, the group has more than `max_readers_group`
+	// members, or the conversation is not a group. In a direct conversation, use `peer_read` in DialogState.
+	Unavailable   bool `protobuf:"varint,2,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadThroughResponse) Reset() {
+	*x = ReadThroughResponse{}
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadThroughResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadThroughResponse) ProtoMessage() {}
+
+func (x *ReadThroughResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadThroughResponse.ProtoReflect.Descriptor instead.
+func (*ReadThroughResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ReadThroughResponse) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *ReadThroughResponse) GetUnavailable() bool {
+	if x != nil {
+		return x.Unavailable
+	}
+	return false
+}
+
 type SetSharingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -367,7 +473,7 @@ type SetSharingRequest struct {
 
 func (x *SetSharingRequest) Reset() {
 	*x = SetSharingRequest{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -379,7 +485,7 @@ func (x *SetSharingRequest) String() string {
 func (*SetSharingRequest) ProtoMessage() {}
 
 func (x *SetSharingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -392,7 +498,7 @@ func (x *SetSharingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSharingRequest.ProtoReflect.Descriptor instead.
 func (*SetSharingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetSharingRequest) GetRequestId() string {
@@ -417,7 +523,7 @@ type SetSharingResponse struct {
 
 func (x *SetSharingResponse) Reset() {
 	*x = SetSharingResponse{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +535,7 @@ func (x *SetSharingResponse) String() string {
 func (*SetSharingResponse) ProtoMessage() {}
 
 func (x *SetSharingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +548,7 @@ func (x *SetSharingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSharingResponse.ProtoReflect.Descriptor instead.
 func (*SetSharingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{9}
 }
 
 type SharingRequest struct {
@@ -453,7 +559,7 @@ type SharingRequest struct {
 
 func (x *SharingRequest) Reset() {
 	*x = SharingRequest{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +571,7 @@ func (x *SharingRequest) String() string {
 func (*SharingRequest) ProtoMessage() {}
 
 func (x *SharingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +584,7 @@ func (x *SharingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingRequest.ProtoReflect.Descriptor instead.
 func (*SharingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{10}
 }
 
 type SharingResponse struct {
@@ -490,7 +596,7 @@ type SharingResponse struct {
 
 func (x *SharingResponse) Reset() {
 	*x = SharingResponse{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +608,7 @@ func (x *SharingResponse) String() string {
 func (*SharingResponse) ProtoMessage() {}
 
 func (x *SharingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +621,7 @@ func (x *SharingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingResponse.ProtoReflect.Descriptor instead.
 func (*SharingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SharingResponse) GetOn() bool {
@@ -535,7 +641,7 @@ type SharePageRequest struct {
 
 func (x *SharePageRequest) Reset() {
 	*x = SharePageRequest{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +653,7 @@ func (x *SharePageRequest) String() string {
 func (*SharePageRequest) ProtoMessage() {}
 
 func (x *SharePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +666,7 @@ func (x *SharePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePageRequest.ProtoReflect.Descriptor instead.
 func (*SharePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SharePageRequest) GetAfter() uint64 {
@@ -585,7 +691,7 @@ type SharePageResponse struct {
 
 func (x *SharePageResponse) Reset() {
 	*x = SharePageResponse{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +703,7 @@ func (x *SharePageResponse) String() string {
 func (*SharePageResponse) ProtoMessage() {}
 
 func (x *SharePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +716,7 @@ func (x *SharePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePageResponse.ProtoReflect.Descriptor instead.
 func (*SharePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{13}
 }
 
 type ShareRequest struct {
@@ -623,7 +729,7 @@ type ShareRequest struct {
 
 func (x *ShareRequest) Reset() {
 	*x = ShareRequest{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +741,7 @@ func (x *ShareRequest) String() string {
 func (*ShareRequest) ProtoMessage() {}
 
 func (x *ShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +754,7 @@ func (x *ShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRequest.ProtoReflect.Descriptor instead.
 func (*ShareRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ShareRequest) GetUserId() string {
@@ -673,7 +779,7 @@ type ShareResponse struct {
 
 func (x *ShareResponse) Reset() {
 	*x = ShareResponse{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +791,7 @@ func (x *ShareResponse) String() string {
 func (*ShareResponse) ProtoMessage() {}
 
 func (x *ShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +804,7 @@ func (x *ShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResponse.ProtoReflect.Descriptor instead.
 func (*ShareResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{15}
 }
 
 type DialogSummaryRequest struct {
@@ -714,7 +820,7 @@ type DialogSummaryRequest struct {
 
 func (x *DialogSummaryRequest) Reset() {
 	*x = DialogSummaryRequest{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +832,7 @@ func (x *DialogSummaryRequest) String() string {
 func (*DialogSummaryRequest) ProtoMessage() {}
 
 func (x *DialogSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +845,7 @@ func (x *DialogSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSummaryRequest.ProtoReflect.Descriptor instead.
 func (*DialogSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DialogSummaryRequest) GetConversationId() uint64 {
@@ -783,7 +889,7 @@ type DialogSummaryResponse struct {
 
 func (x *DialogSummaryResponse) Reset() {
 	*x = DialogSummaryResponse{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +901,7 @@ func (x *DialogSummaryResponse) String() string {
 func (*DialogSummaryResponse) ProtoMessage() {}
 
 func (x *DialogSummaryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +914,7 @@ func (x *DialogSummaryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSummaryResponse.ProtoReflect.Descriptor instead.
 func (*DialogSummaryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DialogSummaryResponse) GetChanged() bool {
@@ -860,7 +966,7 @@ type StateRequest struct {
 
 func (x *StateRequest) Reset() {
 	*x = StateRequest{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +978,7 @@ func (x *StateRequest) String() string {
 func (*StateRequest) ProtoMessage() {}
 
 func (x *StateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +991,7 @@ func (x *StateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateRequest.ProtoReflect.Descriptor instead.
 func (*StateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StateRequest) GetConversationId() uint64 {
@@ -945,7 +1051,7 @@ type StateResponse struct {
 
 func (x *StateResponse) Reset() {
 	*x = StateResponse{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1063,7 @@ func (x *StateResponse) String() string {
 func (*StateResponse) ProtoMessage() {}
 
 func (x *StateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1076,7 @@ func (x *StateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateResponse.ProtoReflect.Descriptor instead.
 func (*StateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StateResponse) GetState() *DialogState {
@@ -1075,7 +1181,7 @@ type DialogInfo struct {
 
 func (x *DialogInfo) Reset() {
 	*x = DialogInfo{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1087,7 +1193,7 @@ func (x *DialogInfo) String() string {
 func (*DialogInfo) ProtoMessage() {}
 
 func (x *DialogInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1100,7 +1206,7 @@ func (x *DialogInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogInfo.ProtoReflect.Descriptor instead.
 func (*DialogInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DialogInfo) GetType() Conversation_Type {
@@ -1266,7 +1372,7 @@ type DialogState struct {
 
 func (x *DialogState) Reset() {
 	*x = DialogState{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1384,7 @@ func (x *DialogState) String() string {
 func (*DialogState) ProtoMessage() {}
 
 func (x *DialogState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1397,7 @@ func (x *DialogState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogState.ProtoReflect.Descriptor instead.
 func (*DialogState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DialogState) GetLast() *Event {
@@ -1390,7 +1496,7 @@ type ReadMoved struct {
 
 func (x *ReadMoved) Reset() {
 	*x = ReadMoved{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1508,7 @@ func (x *ReadMoved) String() string {
 func (*ReadMoved) ProtoMessage() {}
 
 func (x *ReadMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1521,7 @@ func (x *ReadMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMoved.ProtoReflect.Descriptor instead.
 func (*ReadMoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReadMoved) GetUserId() string {
@@ -1444,7 +1550,7 @@ type DeliveredMoved struct {
 
 func (x *DeliveredMoved) Reset() {
 	*x = DeliveredMoved{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1456,7 +1562,7 @@ func (x *DeliveredMoved) String() string {
 func (*DeliveredMoved) ProtoMessage() {}
 
 func (x *DeliveredMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1469,7 +1575,7 @@ func (x *DeliveredMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveredMoved.ProtoReflect.Descriptor instead.
 func (*DeliveredMoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeliveredMoved) GetUserId() string {
@@ -1496,7 +1602,7 @@ type SharingChanged struct {
 
 func (x *SharingChanged) Reset() {
 	*x = SharingChanged{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1508,7 +1614,7 @@ func (x *SharingChanged) String() string {
 func (*SharingChanged) ProtoMessage() {}
 
 func (x *SharingChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1521,7 +1627,7 @@ func (x *SharingChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingChanged.ProtoReflect.Descriptor instead.
 func (*SharingChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SharingChanged) GetOn() bool {
@@ -1531,25 +1637,26 @@ func (x *SharingChanged) GetOn() bool {
 	return false
 }
 
-// A ReadMarker stores a member's read position, which only moves forward. Sending a message implies having
-// read all earlier ones. To save writes, most sends do not update the row: the member's latest message
-// within 64 messages after the marker is used as the read position instead.
+// A ReadMarker stores a member's read position, which only moves forward. To save writes, most sends do not update
+// the row: unless `behind` is set, the member's latest message within 64 messages after the marker is the read position.
 type ReadMarker struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	Read          uint64                 `protobuf:"varint,2,opt,name=read,proto3" json:"read,omitempty"`           // The seq of the last message read.
-	Ordinal       uint64                 `protobuf:"varint,3,opt,name=ordinal,proto3" json:"ordinal,omitempty"`     // Ordinal of that message.
-	Delivered     uint64                 `protobuf:"varint,4,opt,name=delivered,proto3" json:"delivered,omitempty"` // The seq of the last message delivered.
-	Off           bool                   `protobuf:"varint,5,opt,name=off,proto3" json:"off,omitempty"`             // Whether the member has read receipts off.
-	Wrote         uint64                 `protobuf:"varint,7,opt,name=wrote,proto3" json:"wrote,omitempty"`         // The ordinal of the member's last message that moved the marker, or 0.
-	Discreet      bool                   `protobuf:"varint,8,opt,name=discreet,proto3" json:"discreet,omitempty"`   // Whether the member hides read receipts and typing in this conversation.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Revision  uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
+	Read      uint64                 `protobuf:"varint,2,opt,name=read,proto3" json:"read,omitempty"`           // The seq of the last message read.
+	Ordinal   uint64                 `protobuf:"varint,3,opt,name=ordinal,proto3" json:"ordinal,omitempty"`     // Ordinal of that message.
+	Delivered uint64                 `protobuf:"varint,4,opt,name=delivered,proto3" json:"delivered,omitempty"` // The seq of the last message delivered.
+	Off       bool                   `protobuf:"varint,5,opt,name=off,proto3" json:"off,omitempty"`             // Whether the member has read receipts off.
+	Wrote     uint64                 `protobuf:"varint,7,opt,name=wrote,proto3" json:"wrote,omitempty"`         // The ordinal of the member's last message that updated this row, or 0.
+	Discreet  bool                   `protobuf:"varint,8,opt,name=discreet,proto3" json:"discreet,omitempty"`   // Whether the member hides read receipts and typing in this conversation.
+	// The seq of the message at `wrote`, if the member sent it without having read all earlier messages. Otherwise 0.
+	Behind        uint64 `protobuf:"varint,9,opt,name=behind,proto3" json:"behind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadMarker) Reset() {
 	*x = ReadMarker{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1668,7 @@ func (x *ReadMarker) String() string {
 func (*ReadMarker) ProtoMessage() {}
 
 func (x *ReadMarker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1681,7 @@ func (x *ReadMarker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMarker.ProtoReflect.Descriptor instead.
 func (*ReadMarker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReadMarker) GetRevision() uint64 {
@@ -1626,6 +1733,13 @@ func (x *ReadMarker) GetDiscreet() bool {
 	return false
 }
 
+func (x *ReadMarker) GetBehind() uint64 {
+	if x != nil {
+		return x.Behind
+	}
+	return 0
+}
+
 // A Mentions row lists the members whom a message mentions.
 type Mentions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1637,7 +1751,7 @@ type Mentions struct {
 
 func (x *Mentions) Reset() {
 	*x = Mentions{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1649,7 +1763,7 @@ func (x *Mentions) String() string {
 func (*Mentions) ProtoMessage() {}
 
 func (x *Mentions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1662,7 +1776,7 @@ func (x *Mentions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentions.ProtoReflect.Descriptor instead.
 func (*Mentions) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Mentions) GetMembers() []uint32 {
@@ -1690,7 +1804,7 @@ type ReceiptSetting struct {
 
 func (x *ReceiptSetting) Reset() {
 	*x = ReceiptSetting{}
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1816,7 @@ func (x *ReceiptSetting) String() string {
 func (*ReceiptSetting) ProtoMessage() {}
 
 func (x *ReceiptSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1829,7 @@ func (x *ReceiptSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptSetting.ProtoReflect.Descriptor instead.
 func (*ReceiptSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReceiptSetting) GetOff() bool {
@@ -1758,7 +1872,13 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"C\n" +
 	"\x0fReadersResponse\x12\x12\n" +
 	"\x04read\x18\x01 \x03(\tR\x04read\x12\x1c\n" +
-	"\tdelivered\x18\x02 \x03(\tR\tdelivered\"B\n" +
+	"\tdelivered\x18\x02 \x03(\tR\tdelivered\"O\n" +
+	"\x12ReadThroughRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"I\n" +
+	"\x13ReadThroughResponse\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12 \n" +
+	"\vunavailable\x18\x02 \x01(\bR\vunavailable\"B\n" +
 	"\x11SetSharingRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1850,7 +1970,7 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\ba\x10\x03\x18\x01\",\n" +
 	"\x0eSharingChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on:\n" +
-	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xc1\x02\n" +
+	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xdf\x02\n" +
 	"\n" +
 	"ReadMarker\x12 \n" +
 	"\brevision\x18\x01 \x01(\x06B\x04\xb0\xb5\x18\x01R\brevision\x12\x12\n" +
@@ -1859,17 +1979,19 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\tdelivered\x18\x04 \x01(\x04R\tdelivered\x12\x10\n" +
 	"\x03off\x18\x05 \x01(\bR\x03off\x12\x1a\n" +
 	"\x05wrote\x18\a \x01(\x04B\x04\xb0\xb5\x18\x01R\x05wrote\x12\x1a\n" +
-	"\bdiscreet\x18\b \x01(\bR\bdiscreet:o\x9a\xb5\x18k\b@\x1aAto count unread messages and send read receipts if you allow them*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"\x8f\x01\n" +
+	"\bdiscreet\x18\b \x01(\bR\bdiscreet\x12\x1c\n" +
+	"\x06behind\x18\t \x01(\x04B\x04\xb0\xb5\x18\x01R\x06behind:o\x9a\xb5\x18k\b@\x1aAto count unread messages and send read receipts if you allow them*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"\x8f\x01\n" +
 	"\bMentions\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all:W\x9a\xb5\x18S\bA\x1a=to count mentions and update the count when a message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x82\x01\n" +
 	"\x0eReceiptSetting\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x18\n" +
-	"\achanges\x18\x02 \x01(\rR\achanges:D\x9a\xb5\x18@\bB\x1a,to send read receipts only if you allow them*\bsettings0\x01@\x01X\x012\xae\x06\n" +
+	"\achanges\x18\x02 \x01(\rR\achanges:D\x9a\xb5\x18@\bB\x1a,to send read receipts only if you allow them*\bsettings0\x01@\x01X\x012\x96\a\n" +
 	"\bReceipts\x12_\n" +
 	"\bMarkRead\x12\x18.kith.v1.MarkReadRequest\x1a\x19.kith.v1.MarkReadResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xc0\x01\x01\x12n\n" +
 	"\rMarkDelivered\x12\x1d.kith.v1.MarkDeliveredRequest\x1a\x1e.kith.v1.MarkDeliveredResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xc0\x01\x01\x12Z\n" +
-	"\aReaders\x12\x17.kith.v1.ReadersRequest\x1a\x18.kith.v1.ReadersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12T\n" +
+	"\aReaders\x12\x17.kith.v1.ReadersRequest\x1a\x18.kith.v1.ReadersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12f\n" +
+	"\vReadThrough\x12\x1b.kith.v1.ReadThroughRequest\x1a\x1c.kith.v1.ReadThroughResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12T\n" +
 	"\n" +
 	"SetSharing\x12\x1a.kith.v1.SetSharingRequest\x1a\x1b.kith.v1.SetSharingResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12I\n" +
 	"\aSharing\x12\x17.kith.v1.SharingRequest\x1a\x18.kith.v1.SharingResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12N\n" +
@@ -1892,7 +2014,7 @@ func file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP() []byte 
 	return file_actors_feature_messaging_receipts_receipts_proto_rawDescData
 }
 
-var file_actors_feature_messaging_receipts_receipts_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_messaging_receipts_receipts_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_actors_feature_messaging_receipts_receipts_proto_goTypes = []any{
 	(*MarkReadRequest)(nil),       // 0: kith.v1.MarkReadRequest
 	(*MarkReadResponse)(nil),      // 1: kith.v1.MarkReadResponse
@@ -1900,61 +2022,65 @@ var file_actors_feature_messaging_receipts_receipts_proto_goTypes = []any{
 	(*MarkDeliveredResponse)(nil), // 3: kith.v1.MarkDeliveredResponse
 	(*ReadersRequest)(nil),        // 4: kith.v1.ReadersRequest
 	(*ReadersResponse)(nil),       // 5: kith.v1.ReadersResponse
-	(*SetSharingRequest)(nil),     // 6: kith.v1.SetSharingRequest
-	(*SetSharingResponse)(nil),    // 7: kith.v1.SetSharingResponse
-	(*SharingRequest)(nil),        // 8: kith.v1.SharingRequest
-	(*SharingResponse)(nil),       // 9: kith.v1.SharingResponse
-	(*SharePageRequest)(nil),      // 10: kith.v1.SharePageRequest
-	(*SharePageResponse)(nil),     // 11: kith.v1.SharePageResponse
-	(*ShareRequest)(nil),          // 12: kith.v1.ShareRequest
-	(*ShareResponse)(nil),         // 13: kith.v1.ShareResponse
-	(*DialogSummaryRequest)(nil),  // 14: kith.v1.DialogSummaryRequest
-	(*DialogSummaryResponse)(nil), // 15: kith.v1.DialogSummaryResponse
-	(*StateRequest)(nil),          // 16: kith.v1.StateRequest
-	(*StateResponse)(nil),         // 17: kith.v1.StateResponse
-	(*DialogInfo)(nil),            // 18: kith.v1.DialogInfo
-	(*DialogState)(nil),           // 19: kith.v1.DialogState
-	(*ReadMoved)(nil),             // 20: kith.v1.ReadMoved
-	(*DeliveredMoved)(nil),        // 21: kith.v1.DeliveredMoved
-	(*SharingChanged)(nil),        // 22: kith.v1.SharingChanged
-	(*ReadMarker)(nil),            // 23: kith.v1.ReadMarker
-	(*Mentions)(nil),              // 24: kith.v1.Mentions
-	(*ReceiptSetting)(nil),        // 25: kith.v1.ReceiptSetting
-	(*Event)(nil),                 // 26: kith.v1.Event
-	(Conversation_Type)(0),        // 27: kith.v1.Conversation.Type
-	(Role)(0),                     // 28: kith.v1.Role
-	(*Permissions)(nil),           // 29: kith.v1.Permissions
-	(*MemberRights)(nil),          // 30: kith.v1.MemberRights
+	(*ReadThroughRequest)(nil),    // 6: kith.v1.ReadThroughRequest
+	(*ReadThroughResponse)(nil),   // 7: kith.v1.ReadThroughResponse
+	(*SetSharingRequest)(nil),     // 8: kith.v1.SetSharingRequest
+	(*SetSharingResponse)(nil),    // 9: kith.v1.SetSharingResponse
+	(*SharingRequest)(nil),        // 10: kith.v1.SharingRequest
+	(*SharingResponse)(nil),       // 11: kith.v1.SharingResponse
+	(*SharePageRequest)(nil),      // 12: kith.v1.SharePageRequest
+	(*SharePageResponse)(nil),     // 13: kith.v1.SharePageResponse
+	(*ShareRequest)(nil),          // 14: kith.v1.ShareRequest
+	(*ShareResponse)(nil),         // 15: kith.v1.ShareResponse
+	(*DialogSummaryRequest)(nil),  // 16: kith.v1.DialogSummaryRequest
+	(*DialogSummaryResponse)(nil), // 17: kith.v1.DialogSummaryResponse
+	(*StateRequest)(nil),          // 18: kith.v1.StateRequest
+	(*StateResponse)(nil),         // 19: kith.v1.StateResponse
+	(*DialogInfo)(nil),            // 20: kith.v1.DialogInfo
+	(*DialogState)(nil),           // 21: kith.v1.DialogState
+	(*ReadMoved)(nil),             // 22: kith.v1.ReadMoved
+	(*DeliveredMoved)(nil),        // 23: kith.v1.DeliveredMoved
+	(*SharingChanged)(nil),        // 24: kith.v1.SharingChanged
+	(*ReadMarker)(nil),            // 25: kith.v1.ReadMarker
+	(*Mentions)(nil),              // 26: kith.v1.Mentions
+	(*ReceiptSetting)(nil),        // 27: kith.v1.ReceiptSetting
+	(*Event)(nil),                 // 28: kith.v1.Event
+	(Conversation_Type)(0),        // 29: kith.v1.Conversation.Type
+	(Role)(0),                     // 30: kith.v1.Role
+	(*Permissions)(nil),           // 31: kith.v1.Permissions
+	(*MemberRights)(nil),          // 32: kith.v1.MemberRights
 }
 var file_actors_feature_messaging_receipts_receipts_proto_depIdxs = []int32{
-	19, // 0: kith.v1.StateResponse.state:type_name -> kith.v1.DialogState
-	26, // 1: kith.v1.StateResponse.events:type_name -> kith.v1.Event
-	18, // 2: kith.v1.StateResponse.info:type_name -> kith.v1.DialogInfo
-	27, // 3: kith.v1.DialogInfo.type:type_name -> kith.v1.Conversation.Type
-	28, // 4: kith.v1.DialogInfo.role:type_name -> kith.v1.Role
-	29, // 5: kith.v1.DialogInfo.permissions:type_name -> kith.v1.Permissions
-	30, // 6: kith.v1.DialogInfo.custom_rights:type_name -> kith.v1.MemberRights
-	26, // 7: kith.v1.DialogState.last:type_name -> kith.v1.Event
+	21, // 0: kith.v1.StateResponse.state:type_name -> kith.v1.DialogState
+	28, // 1: kith.v1.StateResponse.events:type_name -> kith.v1.Event
+	20, // 2: kith.v1.StateResponse.info:type_name -> kith.v1.DialogInfo
+	29, // 3: kith.v1.DialogInfo.type:type_name -> kith.v1.Conversation.Type
+	30, // 4: kith.v1.DialogInfo.role:type_name -> kith.v1.Role
+	31, // 5: kith.v1.DialogInfo.permissions:type_name -> kith.v1.Permissions
+	32, // 6: kith.v1.DialogInfo.custom_rights:type_name -> kith.v1.MemberRights
+	28, // 7: kith.v1.DialogState.last:type_name -> kith.v1.Event
 	0,  // 8: kith.v1.Receipts.MarkRead:input_type -> kith.v1.MarkReadRequest
 	2,  // 9: kith.v1.Receipts.MarkDelivered:input_type -> kith.v1.MarkDeliveredRequest
 	4,  // 10: kith.v1.Receipts.Readers:input_type -> kith.v1.ReadersRequest
-	6,  // 11: kith.v1.Receipts.SetSharing:input_type -> kith.v1.SetSharingRequest
-	8,  // 12: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
-	10, // 13: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
-	12, // 14: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
-	14, // 15: kith.v1.Receipts.Summary:input_type -> kith.v1.DialogSummaryRequest
-	16, // 16: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
-	1,  // 17: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
-	3,  // 18: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
-	5,  // 19: kith.v1.Receipts.Readers:output_type -> kith.v1.ReadersResponse
-	7,  // 20: kith.v1.Receipts.SetSharing:output_type -> kith.v1.SetSharingResponse
-	9,  // 21: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
-	11, // 22: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
-	13, // 23: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
-	15, // 24: kith.v1.Receipts.Summary:output_type -> kith.v1.DialogSummaryResponse
-	17, // 25: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
-	17, // [17:26] is the sub-list for method output_type
-	8,  // [8:17] is the sub-list for method input_type
+	6,  // 11: kith.v1.Receipts.ReadThrough:input_type -> kith.v1.ReadThroughRequest
+	8,  // 12: kith.v1.Receipts.SetSharing:input_type -> kith.v1.SetSharingRequest
+	10, // 13: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
+	12, // 14: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
+	14, // 15: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
+	16, // 16: kith.v1.Receipts.Summary:input_type -> kith.v1.DialogSummaryRequest
+	18, // 17: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
+	1,  // 18: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
+	3,  // 19: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
+	5,  // 20: kith.v1.Receipts.Readers:output_type -> kith.v1.ReadersResponse
+	7,  // 21: kith.v1.Receipts.ReadThrough:output_type -> kith.v1.ReadThroughResponse
+	9,  // 22: kith.v1.Receipts.SetSharing:output_type -> kith.v1.SetSharingResponse
+	11, // 23: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
+	13, // 24: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
+	15, // 25: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
+	17, // 26: kith.v1.Receipts.Summary:output_type -> kith.v1.DialogSummaryResponse
+	19, // 27: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
+	18, // [18:28] is the sub-list for method output_type
+	8,  // [8:18] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1974,7 +2100,7 @@ func file_actors_feature_messaging_receipts_receipts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_receipts_receipts_proto_rawDesc), len(file_actors_feature_messaging_receipts_receipts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

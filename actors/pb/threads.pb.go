@@ -253,7 +253,7 @@ type ThreadItem struct {
 	ThreadId      uint64                 `protobuf:"varint,1,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"`            // The thread's conversation ID.
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                      // The root's seq in its chat.
 	Replies       uint32                 `protobuf:"varint,3,opt,name=replies,proto3" json:"replies,omitempty"`                              // The number of replies, except deleted ones.
-	LastReplyAt   int64                  `protobuf:"varint,4,opt,name=last_reply_at,json=lastReplyAt,proto3" json:"last_reply_at,omitempty"` // Unix milliseconds. Zero if there has been no reply.
+	LastReplyAt   int64                  `protobuf:"varint,4,opt,name=last_reply_at,json=lastReplyAt,proto3" json:"last_reply_at,omitempty"` // The time of the last remaining reply in Unix milliseconds, or 0 if there is none.
 	Following     ThreadItem_Following   `protobuf:"varint,5,opt,name=following,proto3,enum=kith.v1.ThreadItem_Following" json:"following,omitempty"`
 	Unread        uint32                 `protobuf:"varint,6,opt,name=unread,proto3" json:"unread,omitempty"`                         // The number of unread replies. Zero unless the caller follows the thread.
 	Read          uint64                 `protobuf:"varint,7,opt,name=read,proto3" json:"read,omitempty"`                             // The seq in the thread of the last reply that the caller has read.
@@ -1120,16 +1120,113 @@ func (x *ThreadStateRequest) GetSeq() uint64 {
 	return 0
 }
 
+type RootAuthorsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RootAuthorsRequest) Reset() {
+	*x = RootAuthorsRequest{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootAuthorsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootAuthorsRequest) ProtoMessage() {}
+
+func (x *RootAuthorsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootAuthorsRequest.ProtoReflect.Descriptor instead.
+func (*RootAuthorsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *RootAuthorsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *RootAuthorsRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type RootAuthorsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RootAuthorsResponse) Reset() {
+	*x = RootAuthorsResponse{}
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootAuthorsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootAuthorsResponse) ProtoMessage() {}
+
+func (x *RootAuthorsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootAuthorsResponse.ProtoReflect.Descriptor instead.
+func (*RootAuthorsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *RootAuthorsResponse) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
 type AnnounceThreadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Change        *ThreadChanged         `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	OnlyCaller    bool                   `protobuf:"varint,2,opt,name=only_caller,json=onlyCaller,proto3" json:"only_caller,omitempty"` // Send it only to the caller's devices, because only the caller's counts have changed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnnounceThreadRequest) Reset() {
 	*x = AnnounceThreadRequest{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[18]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1238,7 @@ func (x *AnnounceThreadRequest) String() string {
 func (*AnnounceThreadRequest) ProtoMessage() {}
 
 func (x *AnnounceThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[18]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1251,7 @@ func (x *AnnounceThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceThreadRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceThreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AnnounceThreadRequest) GetChange() *ThreadChanged {
@@ -1162,6 +1259,13 @@ func (x *AnnounceThreadRequest) GetChange() *ThreadChanged {
 		return x.Change
 	}
 	return nil
+}
+
+func (x *AnnounceThreadRequest) GetOnlyCaller() bool {
+	if x != nil {
+		return x.OnlyCaller
+	}
+	return false
 }
 
 type AnnounceThreadResponse struct {
@@ -1172,7 +1276,7 @@ type AnnounceThreadResponse struct {
 
 func (x *AnnounceThreadResponse) Reset() {
 	*x = AnnounceThreadResponse{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[19]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1184,7 +1288,7 @@ func (x *AnnounceThreadResponse) String() string {
 func (*AnnounceThreadResponse) ProtoMessage() {}
 
 func (x *AnnounceThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[19]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1197,7 +1301,7 @@ func (x *AnnounceThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceThreadResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceThreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{21}
 }
 
 type NotifyFollowersRequest struct {
@@ -1211,7 +1315,7 @@ type NotifyFollowersRequest struct {
 
 func (x *NotifyFollowersRequest) Reset() {
 	*x = NotifyFollowersRequest{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[20]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1327,7 @@ func (x *NotifyFollowersRequest) String() string {
 func (*NotifyFollowersRequest) ProtoMessage() {}
 
 func (x *NotifyFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[20]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1340,7 @@ func (x *NotifyFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyFollowersRequest.ProtoReflect.Descriptor instead.
 func (*NotifyFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NotifyFollowersRequest) GetReply() uint64 {
@@ -1268,7 +1372,7 @@ type NotifyFollowersResponse struct {
 
 func (x *NotifyFollowersResponse) Reset() {
 	*x = NotifyFollowersResponse{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[21]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1384,7 @@ func (x *NotifyFollowersResponse) String() string {
 func (*NotifyFollowersResponse) ProtoMessage() {}
 
 func (x *NotifyFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[21]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,12 +1397,13 @@ func (x *NotifyFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyFollowersResponse.ProtoReflect.Descriptor instead.
 func (*NotifyFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{23}
 }
 
 // ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
 // changed, at most four times per second. It has no fields if some members cannot read the root. Refetch the
-// visible threads then, and after a reconnect.
+// visible threads then, and after a reconnect. A user's devices also receive it when the user reads a thread, or
+// changes whether they follow it.
 type ThreadChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The root's seq.
@@ -1310,7 +1415,7 @@ type ThreadChanged struct {
 
 func (x *ThreadChanged) Reset() {
 	*x = ThreadChanged{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[22]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1322,7 +1427,7 @@ func (x *ThreadChanged) String() string {
 func (*ThreadChanged) ProtoMessage() {}
 
 func (x *ThreadChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[22]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1335,7 +1440,7 @@ func (x *ThreadChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadChanged.ProtoReflect.Descriptor instead.
 func (*ThreadChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ThreadChanged) GetSeq() uint64 {
@@ -1369,7 +1474,7 @@ type ThreadFollower struct {
 
 func (x *ThreadFollower) Reset() {
 	*x = ThreadFollower{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[23]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1486,7 @@ func (x *ThreadFollower) String() string {
 func (*ThreadFollower) ProtoMessage() {}
 
 func (x *ThreadFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[23]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1499,7 @@ func (x *ThreadFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadFollower.ProtoReflect.Descriptor instead.
 func (*ThreadFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ThreadFollower) GetMuted() bool {
@@ -1414,7 +1519,7 @@ type ThreadNoticeDue struct {
 
 func (x *ThreadNoticeDue) Reset() {
 	*x = ThreadNoticeDue{}
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[24]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1426,7 +1531,7 @@ func (x *ThreadNoticeDue) String() string {
 func (*ThreadNoticeDue) ProtoMessage() {}
 
 func (x *ThreadNoticeDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[24]
+	mi := &file_actors_feature_community_comments_threads_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1544,7 @@ func (x *ThreadNoticeDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadNoticeDue.ProtoReflect.Descriptor instead.
 func (*ThreadNoticeDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_comments_threads_proto_rawDescGZIP(), []int{26}
 }
 
 var File_actors_feature_community_comments_threads_proto protoreflect.FileDescriptor
@@ -1526,9 +1631,16 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\x13ClearThreadResponse\"O\n" +
 	"\x12ThreadStateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"G\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"O\n" +
+	"\x12RootAuthorsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"0\n" +
+	"\x13RootAuthorsResponse\x12\x19\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\"h\n" +
 	"\x15AnnounceThreadRequest\x12.\n" +
-	"\x06change\x18\x01 \x01(\v2\x16.kith.v1.ThreadChangedR\x06change\"\x18\n" +
+	"\x06change\x18\x01 \x01(\v2\x16.kith.v1.ThreadChangedR\x06change\x12\x1f\n" +
+	"\vonly_caller\x18\x02 \x01(\bR\n" +
+	"onlyCaller\"\x18\n" +
 	"\x16AnnounceThreadResponse\"`\n" +
 	"\x16NotifyFollowersRequest\x12\x14\n" +
 	"\x05reply\x18\x01 \x01(\x04R\x05reply\x12\x14\n" +
@@ -1541,7 +1653,8 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\rlast_reply_at\x18\x03 \x01(\x03R\vlastReplyAt:\v\x92\xb5\x18\a\b\xfb\x04\x10\x03\x18\x01\"\x8f\x01\n" +
 	"\x0eThreadFollower\x12\x14\n" +
 	"\x05muted\x18\x01 \x01(\bR\x05muted:g\x9a\xb5\x18c\b\x86\x03\x1a7to notify you of replies in the threads that you follow*\x1cconversations/<id>/following0\x01@\x01J\x01\x02X\x01\"\\\n" +
-	"\x0fThreadNoticeDue:I\x9a\xb5\x18E\b\x87\x03\x1a7to notify you of replies in the threads that you follow0\x01@\x01J\x01\x02X\x012\xc9\t\n" +
+	"\x0fThreadNoticeDue:I\x9a\xb5\x18E\b\x87\x03\x1a7to notify you of replies in the threads that you follow0\x01@\x01J\x01\x02X\x012\xb3\n" +
+	"\n" +
 	"\aThreads\x12^\n" +
 	"\x04Open\x12\x19.kith.v1.GetThreadRequest\x1a\x1a.kith.v1.GetThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12a\n" +
 	"\x04List\x12\x1b.kith.v1.ListThreadsRequest\x1a\x1c.kith.v1.ListThreadsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12c\n" +
@@ -1550,7 +1663,8 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\bDescribe\x12\x1e.kith.v1.DescribeThreadRequest\x1a\x1f.kith.v1.DescribeThreadResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x90\x02\x01\x12`\n" +
 	"\aSetName\x12\x1d.kith.v1.SetThreadNameRequest\x1a\x17.kith.v1.ThreadResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12c\n" +
 	"\x05Clear\x12\x1b.kith.v1.ClearThreadRequest\x1a\x1c.kith.v1.ClearThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id(\x010\x01@\x01p\x05\x12`\n" +
-	"\x05State\x12\x1b.kith.v1.ThreadStateRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12Y\n" +
+	"\x05State\x12\x1b.kith.v1.ThreadStateRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12h\n" +
+	"\vRootAuthors\x12\x1b.kith.v1.RootAuthorsRequest\x1a\x1c.kith.v1.RootAuthorsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\bAnnounce\x12\x1e.kith.v1.AnnounceThreadRequest\x1a\x1f.kith.v1.AnnounceThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"NotifyPage\x12\x1f.kith.v1.NotifyFollowersRequest\x1a .kith.v1.NotifyFollowersResponse\"\n" +
@@ -1575,7 +1689,7 @@ func file_actors_feature_community_comments_threads_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_community_comments_threads_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_community_comments_threads_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_actors_feature_community_comments_threads_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_actors_feature_community_comments_threads_proto_goTypes = []any{
 	(ThreadItem_Following)(0),             // 0: kith.v1.ThreadItem.Following
 	(*WithdrawThreadNoticesRequest)(nil),  // 1: kith.v1.WithdrawThreadNoticesRequest
@@ -1596,28 +1710,30 @@ var file_actors_feature_community_comments_threads_proto_goTypes = []any{
 	(*ClearThreadRequest)(nil),            // 16: kith.v1.ClearThreadRequest
 	(*ClearThreadResponse)(nil),           // 17: kith.v1.ClearThreadResponse
 	(*ThreadStateRequest)(nil),            // 18: kith.v1.ThreadStateRequest
-	(*AnnounceThreadRequest)(nil),         // 19: kith.v1.AnnounceThreadRequest
-	(*AnnounceThreadResponse)(nil),        // 20: kith.v1.AnnounceThreadResponse
-	(*NotifyFollowersRequest)(nil),        // 21: kith.v1.NotifyFollowersRequest
-	(*NotifyFollowersResponse)(nil),       // 22: kith.v1.NotifyFollowersResponse
-	(*ThreadChanged)(nil),                 // 23: kith.v1.ThreadChanged
-	(*ThreadFollower)(nil),                // 24: kith.v1.ThreadFollower
-	(*ThreadNoticeDue)(nil),               // 25: kith.v1.ThreadNoticeDue
-	(*Quote)(nil),                         // 26: kith.v1.Quote
-	(Right_Kind)(0),                       // 27: kith.v1.Right.Kind
-	(*ErrorInfo)(nil),                     // 28: kith.v1.ErrorInfo
+	(*RootAuthorsRequest)(nil),            // 19: kith.v1.RootAuthorsRequest
+	(*RootAuthorsResponse)(nil),           // 20: kith.v1.RootAuthorsResponse
+	(*AnnounceThreadRequest)(nil),         // 21: kith.v1.AnnounceThreadRequest
+	(*AnnounceThreadResponse)(nil),        // 22: kith.v1.AnnounceThreadResponse
+	(*NotifyFollowersRequest)(nil),        // 23: kith.v1.NotifyFollowersRequest
+	(*NotifyFollowersResponse)(nil),       // 24: kith.v1.NotifyFollowersResponse
+	(*ThreadChanged)(nil),                 // 25: kith.v1.ThreadChanged
+	(*ThreadFollower)(nil),                // 26: kith.v1.ThreadFollower
+	(*ThreadNoticeDue)(nil),               // 27: kith.v1.ThreadNoticeDue
+	(*Quote)(nil),                         // 28: kith.v1.Quote
+	(Right_Kind)(0),                       // 29: kith.v1.Right.Kind
+	(*ErrorInfo)(nil),                     // 30: kith.v1.ErrorInfo
 }
 var file_actors_feature_community_comments_threads_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.ThreadItem.following:type_name -> kith.v1.ThreadItem.Following
-	26, // 1: kith.v1.ThreadItem.root:type_name -> kith.v1.Quote
+	28, // 1: kith.v1.ThreadItem.root:type_name -> kith.v1.Quote
 	5,  // 2: kith.v1.GetThreadResponse.thread:type_name -> kith.v1.ThreadItem
-	27, // 3: kith.v1.GetThreadResponse.rights:type_name -> kith.v1.Right.Kind
-	28, // 4: kith.v1.GetThreadResponse.send_error:type_name -> kith.v1.ErrorInfo
+	29, // 3: kith.v1.GetThreadResponse.rights:type_name -> kith.v1.Right.Kind
+	30, // 4: kith.v1.GetThreadResponse.send_error:type_name -> kith.v1.ErrorInfo
 	5,  // 5: kith.v1.ListThreadsResponse.threads:type_name -> kith.v1.ThreadItem
 	0,  // 6: kith.v1.FollowThreadRequest.following:type_name -> kith.v1.ThreadItem.Following
 	5,  // 7: kith.v1.ThreadResponse.thread:type_name -> kith.v1.ThreadItem
 	5,  // 8: kith.v1.DescribeThreadResponse.thread:type_name -> kith.v1.ThreadItem
-	23, // 9: kith.v1.AnnounceThreadRequest.change:type_name -> kith.v1.ThreadChanged
+	25, // 9: kith.v1.AnnounceThreadRequest.change:type_name -> kith.v1.ThreadChanged
 	6,  // 10: kith.v1.Threads.Open:input_type -> kith.v1.GetThreadRequest
 	8,  // 11: kith.v1.Threads.List:input_type -> kith.v1.ListThreadsRequest
 	10, // 12: kith.v1.Threads.SetFollowing:input_type -> kith.v1.FollowThreadRequest
@@ -1626,24 +1742,26 @@ var file_actors_feature_community_comments_threads_proto_depIdxs = []int32{
 	15, // 15: kith.v1.Threads.SetName:input_type -> kith.v1.SetThreadNameRequest
 	16, // 16: kith.v1.Threads.Clear:input_type -> kith.v1.ClearThreadRequest
 	18, // 17: kith.v1.Threads.State:input_type -> kith.v1.ThreadStateRequest
-	19, // 18: kith.v1.Threads.Announce:input_type -> kith.v1.AnnounceThreadRequest
-	21, // 19: kith.v1.Threads.NotifyPage:input_type -> kith.v1.NotifyFollowersRequest
-	1,  // 20: kith.v1.Threads.WithdrawPage:input_type -> kith.v1.WithdrawThreadNoticesRequest
-	3,  // 21: kith.v1.Threads.ReserveSlowMode:input_type -> kith.v1.ReserveSlowModeRequest
-	7,  // 22: kith.v1.Threads.Open:output_type -> kith.v1.GetThreadResponse
-	9,  // 23: kith.v1.Threads.List:output_type -> kith.v1.ListThreadsResponse
-	12, // 24: kith.v1.Threads.SetFollowing:output_type -> kith.v1.ThreadResponse
-	12, // 25: kith.v1.Threads.MarkRead:output_type -> kith.v1.ThreadResponse
-	14, // 26: kith.v1.Threads.Describe:output_type -> kith.v1.DescribeThreadResponse
-	12, // 27: kith.v1.Threads.SetName:output_type -> kith.v1.ThreadResponse
-	17, // 28: kith.v1.Threads.Clear:output_type -> kith.v1.ClearThreadResponse
-	12, // 29: kith.v1.Threads.State:output_type -> kith.v1.ThreadResponse
-	20, // 30: kith.v1.Threads.Announce:output_type -> kith.v1.AnnounceThreadResponse
-	22, // 31: kith.v1.Threads.NotifyPage:output_type -> kith.v1.NotifyFollowersResponse
-	2,  // 32: kith.v1.Threads.WithdrawPage:output_type -> kith.v1.WithdrawThreadNoticesResponse
-	4,  // 33: kith.v1.Threads.ReserveSlowMode:output_type -> kith.v1.ReserveSlowModeResponse
-	22, // [22:34] is the sub-list for method output_type
-	10, // [10:22] is the sub-list for method input_type
+	19, // 18: kith.v1.Threads.RootAuthors:input_type -> kith.v1.RootAuthorsRequest
+	21, // 19: kith.v1.Threads.Announce:input_type -> kith.v1.AnnounceThreadRequest
+	23, // 20: kith.v1.Threads.NotifyPage:input_type -> kith.v1.NotifyFollowersRequest
+	1,  // 21: kith.v1.Threads.WithdrawPage:input_type -> kith.v1.WithdrawThreadNoticesRequest
+	3,  // 22: kith.v1.Threads.ReserveSlowMode:input_type -> kith.v1.ReserveSlowModeRequest
+	7,  // 23: kith.v1.Threads.Open:output_type -> kith.v1.GetThreadResponse
+	9,  // 24: kith.v1.Threads.List:output_type -> kith.v1.ListThreadsResponse
+	12, // 25: kith.v1.Threads.SetFollowing:output_type -> kith.v1.ThreadResponse
+	12, // 26: kith.v1.Threads.MarkRead:output_type -> kith.v1.ThreadResponse
+	14, // 27: kith.v1.Threads.Describe:output_type -> kith.v1.DescribeThreadResponse
+	12, // 28: kith.v1.Threads.SetName:output_type -> kith.v1.ThreadResponse
+	17, // 29: kith.v1.Threads.Clear:output_type -> kith.v1.ClearThreadResponse
+	12, // 30: kith.v1.Threads.State:output_type -> kith.v1.ThreadResponse
+	20, // 31: kith.v1.Threads.RootAuthors:output_type -> kith.v1.RootAuthorsResponse
+	22, // 32: kith.v1.Threads.Announce:output_type -> kith.v1.AnnounceThreadResponse
+	24, // 33: kith.v1.Threads.NotifyPage:output_type -> kith.v1.NotifyFollowersResponse
+	2,  // 34: kith.v1.Threads.WithdrawPage:output_type -> kith.v1.WithdrawThreadNoticesResponse
+	4,  // 35: kith.v1.Threads.ReserveSlowMode:output_type -> kith.v1.ReserveSlowModeResponse
+	23, // [23:36] is the sub-list for method output_type
+	10, // [10:23] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -1664,7 +1782,7 @@ func file_actors_feature_community_comments_threads_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_threads_proto_rawDesc), len(file_actors_feature_community_comments_threads_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   25,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -173,6 +173,26 @@ func (m *ThreadStateRequest) CloneVT() *ThreadStateRequest {
 	return ProtoClone(m).(*ThreadStateRequest)
 }
 
+func (m *RootAuthorsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RootAuthorsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RootAuthorsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RootAuthorsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RootAuthorsRequest) CloneVT() *RootAuthorsRequest {
+	return ProtoClone(m).(*RootAuthorsRequest)
+}
+
+func (m *RootAuthorsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RootAuthorsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RootAuthorsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RootAuthorsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RootAuthorsResponse) CloneVT() *RootAuthorsResponse {
+	return ProtoClone(m).(*RootAuthorsResponse)
+}
+
 func (m *AnnounceThreadRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *AnnounceThreadRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *AnnounceThreadRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

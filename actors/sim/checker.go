@@ -86,7 +86,9 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 			c.w.countRow(row.Key)
 		}
 	}
+	var read readPositions
 	if b != nil {
+		read = c.readPositions(b.Ref(), out)
 		c.queued.effects = append(c.queued.effects, c.files.observeStep(c.current, b.Ref(), j, out))
 	}
 	c.current.Commit(out.Writes)
@@ -149,7 +151,9 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 	c.queued.effects = append(
 		c.queued.effects,
 		c.oracle.observeMemberRows(ref, out.Writes, false),
-		c.oracle.observeReadMarkers(ref, out.Writes),
+		c.oracle.observeMemberNumbers(ref, out.Writes),
+		c.oracle.observeSenders(j, out),
+		c.observeReading(ref, j, out, read),
 		c.oracle.observeSignals(ref, j, out),
 		c.oracle.observePage(ref, j, out),
 	)
@@ -248,10 +252,15 @@ func (c *checker) submit(call *entity.Call) {
 		c.w.core.Submit(call, func(res entity.Result) { c.checkQuery(call, res) })
 		return
 	}
+	c.submitThen(call, c.onReply)
+}
+
+// submitThen passes a command to the node, and calls done with the result.
+func (c *checker) submitThen(call *entity.Call, done func(entity.Result)) {
 	from := sender{call.Caller, call.To}
 	c.sent[from] = append(c.sent[from], call)
 	c.w.core.Submit(call, func(res entity.Result) {
-		c.onReply(res)
+		done(res)
 		if cl, ok := c.claims[call]; ok {
 			if cl.step > c.durableSteps[cl.ref] { // Check directly, because a random crash rarely hits this window.
 				c.w.fail("%s on %s was answered before it was durable", cl.what, cl.ref)

@@ -85,6 +85,7 @@ func (d *driver) run(steps int) {
 		}
 	}
 	if d.w.failure == nil {
+		d.leaveBadges()
 		d.finish()
 	}
 	if d.w.failure == nil {
@@ -217,6 +218,7 @@ func (d *driver) finish() {
 	d.comparePlaces()
 	d.compareFiles()
 	d.compareLiveLocations()
+	d.clearBadges()
 	d.verify()
 	if err := w.crash(false); err != nil {
 		w.fail("%w", err)

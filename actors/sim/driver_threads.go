@@ -13,7 +13,10 @@ func (d *driver) planThread() {
 	if !d.choose(slices.DeleteFunc(d.targetsFor("Groups."), func(t *conversationModel) bool { return t.hasPosts() })) {
 		return
 	}
-	t := d.conv
+	d.planThreadIn(d.conv)
+}
+
+func (d *driver) planThreadIn(t *conversationModel) {
 	roots := slices.DeleteFunc(slices.Sorted(maps.Keys(t.messages)), func(seq uint64) bool { return !t.exists(seq) })
 	if len(roots) == 0 {
 		return
@@ -22,6 +25,8 @@ func (d *driver) planThread() {
 	root := roots[d.w.rng.IntN(len(roots))]
 	thread := entity.Secret{}.ThreadNumber(t.ref.Tenant, chat, root)
 	users := d.shuffledUsers()
+	members := slices.DeleteFunc(slices.Clone(users), func(user string) bool { return !t.isMember(user) })
+	users = append(members, slices.DeleteFunc(users, t.isMember)...)
 	if t.channel {
 		d.planOneOf(t.owner(), &pb.ChangeChannelRequest{ConversationId: chat, Comments: new(true)})
 	}
@@ -30,11 +35,14 @@ func (d *driver) planThread() {
 	d.pause()
 	for _, user := range users[:3] {
 		d.plan(user, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: d.content()})
+		d.plan(user, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: pb.TextContent("reply")})
+		d.pause()
 	}
-	d.pause()
 	d.planOneOf(users[0],
 		&pb.MarkThreadReadRequest{ConversationId: chat, Seq: root, Through: 2},
 		&pb.NumberReplyBlockRequest{ConversationId: chat, Root: root})
+	d.planOneOf(users[1], &pb.DeleteRequest{ConversationId: chat, Seqs: []uint64{root}}, &pb.ClearHistoryRequest{ConversationId: chat},
+		&pb.ListThreadsRequest{ConversationId: chat})
 	d.planOneOf(t.owner(), &pb.RemoveRequest{ConversationId: chat, UserId: users[0]}, &pb.RevokeRequest{ConversationId: chat, Seq: root})
 	d.pause()
 	for _, user := range users {

@@ -96,6 +96,8 @@ type interval struct{ from, through uint64 } // through is 0 for current members
 
 // A messageModel is the oracle's state of one message.
 type messageModel struct {
+	sender        string // the caller who sent it, even if the event has no author
+	imported      bool
 	content       *pb.Content // nil if revoked
 	by            string      // author's user ID; empty if the event has no author
 	at            int64       // Unix milliseconds
@@ -222,7 +224,6 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 	case *pb.MessageSent:
 		t.recordNewerMessage()
 		t.messages[e.Seq] = &messageModel{content: b.Content, by: e.By, at: e.At, replyTo: b.ReplyTo}
-		t.markRead(e.By, e.Seq)
 		t.recordParticipation(e.By)
 	case *pb.MessageEdited:
 		// observeCall has already recorded the new content.

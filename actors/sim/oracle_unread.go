@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,16 +9,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/host"
 	"kith/actors/pb"
 )
 
 // The oracle recomputes unread counts from scratch and compares them with every reply. A message is unread
-// if it was sent after the user joined and after the last message that the user read or sent.
+// if another user sent it after the user joined, and after the last message that the user read.
 
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 	for seq, s := range t.messages {
-		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil ||
+		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || s.sender == user || s.imported ||
 			s.content.GetEncrypted().GetQuiet() || s.content.GetCustom().GetQuiet() || wasAnsweredOrDeclined(s.content) ||
 			!t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
 			continue
@@ -192,6 +194,9 @@ func (o *oracle) checkDialogList(c *entity.Call, list *pb.ListDialogsResponse) s
 	if problem := checkSides(req, list.Dialogs); problem != "" {
 		return problem
 	}
+	if !req.Requests && !req.Archived && !req.Hidden && list.Totals.GetRequests() > 0 {
+		return "" // The totals include message requests, which are in another list.
+	}
 	whole := req.Cursor == "" && list.Cursor == ""
 	if got := list.Totals.GetUnread() + list.Totals.GetUnreadMuted(); whole && req.Totals && got != unread {
 		return fmt.Sprintf("the total of unread messages is %d, want %d", got, unread)
@@ -232,35 +237,58 @@ type tenantUser struct {
 	user   string
 }
 
-// observeReadMarkers returns a function that records channel members' read positions from a Step's rows.
-// Sending a message advances the author's position, but channel events do not identify their author.
-func (o *oracle) observeReadMarkers(ref entity.Ref, writes []entity.Write) func() {
-	read := map[uint32]uint64{}
+// observeSenders returns a function that records who sent a Step's messages, which the events of a channel do not say,
+// and what the sender had seen.
+func (o *oracle) observeSenders(j *host.Job, out *entity.Outcome) func() {
+	var call entity.Call
+	if j.Call() != nil {
+		call = *j.Call()
+	} else if j.IsTell() {
+		call = j.Tell().Call
+	}
+	lastSeen := claimsRead(call.Req)
+	var records []func()
+	for _, e := range out.Events {
+		if sent, ok := e.Body.(*pb.MessageSent); ok {
+			imported := sent.Imported != nil
+			records = append(records, func() { o.conversation(e.Ref).recordSender(cmp.Or(e.By, call.Caller.User), e.Seq, lastSeen, imported) })
+		}
+	}
+	return func() {
+		for _, record := range records {
+			record()
+		}
+	}
+}
+
+// recordSender advances the sender's read position to lastSeen, and on to the message at seq if no other message
+// lies between.
+func (t *conversationModel) recordSender(user string, seq, lastSeen uint64, imported bool) {
+	t.messages[seq].sender = user
+	t.messages[seq].imported = imported
+	t.markRead(user, min(lastSeen, seq))
+	for earlier := range t.messages {
+		if earlier > t.read[user] && earlier < seq {
+			return
+		}
+	}
+	t.markRead(user, seq)
+}
+
+// observeMemberNumbers returns a function that records the member numbers in a Step's rows.
+func (o *oracle) observeMemberNumbers(ref entity.Ref, writes []entity.Write) func() {
 	numbers := map[string]uint32{}
 	for _, w := range writes {
-		marker := &pb.ReadMarker{}
 		member := &pb.Member{}
 		switch {
 		case w.End != nil || w.Val == nil || len(w.Key) <= tableAt || w.Key[kindAt] != byte(pb.Kind_CONVERSATION):
-		case w.Key[tableAt] == markerTable && proto.Unmarshal(w.Val, marker) == nil:
-			number, _ := entity.Key(w.Key[tableAt+1:]).TakeU32()
-			read[number] = marker.Read
 		case isMember(w.Key) && proto.Unmarshal(w.Val, member) == nil:
 			numbers[member.UserId] = member.Number
 		}
 	}
 	return func() {
-		if len(read)+len(numbers) == 0 {
-			return
-		}
-		t := o.conversation(ref)
-		maps.Copy(t.numbers, numbers)
-		for user, number := range t.numbers {
-			if t.channel {
-				t.markRead(user, read[number])
-			}
+		if len(numbers) > 0 {
+			maps.Copy(o.conversation(ref).numbers, numbers)
 		}
 	}
 }
-
-var markerTable = byte(proto.GetExtension((&pb.ReadMarker{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)

@@ -12,8 +12,8 @@ import (
 // spareUnreadReads is the part of a query's read budget that Refresh leaves for other rows.
 const spareUnreadReads = 100
 
-// UnreadCounts caches the unread count of each of a user's dialogs, including archived ones but
-// excluding muted and hidden dialogs and message requests. The zero value is an empty cache.
+// UnreadCounts caches the unread count of each of a user's dialogs, including archived ones and
+// message requests, but excluding muted and hidden dialogs. The zero value is an empty cache.
 type UnreadCounts struct {
 	revisions entity.Revisions // when the counts were computed
 	dialogs   []dialogUnread   // sorted by conversation ID
@@ -35,7 +35,7 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 			break
 		}
 		read++
-		if d.Left || d.Side == pb.Side_ASKED || d.GetSettings().GetHidden() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli() {
+		if d.Left || d.GetSettings().GetHidden() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli() {
 			continue
 		}
 		now.dialogs = append(now.dialogs, dialogUnread{conversation: key.Conversation})

@@ -176,6 +176,7 @@ var trials = []accessCase{
 	{"Receipts.MarkRead", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Receipts.MarkDelivered", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Receipts.Readers", about("edit", nil), "ok denied denied not_found not_found"},
+	{"Receipts.ReadThrough", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Payments.Form", poll(nil), "not_found not_found not_found not_found not_found"},  // A poll is not an invoice.
 	{"Payments.Begin", poll(nil), "not_found not_found not_found not_found not_found"}, // A poll is not an invoice.
 	{"Polls.Create", of(object{"question": "where?", "options": []string{"here"}}), "ok ok ok not_found not_found"},

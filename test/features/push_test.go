@@ -274,13 +274,15 @@ func TestPush_QuietHoursFollowTimeZone(t *testing.T) {
 	}
 }
 
-func TestPush_IgnoresStrangersAndBlockedUsers(t *testing.T) {
+func TestPush_StrangerNotifiesOnceAndBlockedUserNever(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	p.run("bob", "Privacy.Set", "act: SEND_MESSAGE audience: FRIENDS")
 	request := p.run("eve", "Directs.Open", `user_id: "bob"`).(*pb.OpenDirectResponse).ConversationId
 	p.say("eve", request, "buy this")
-	p.want("a request")
+	p.want("a request", "eve|New message request")
+	p.say("eve", request, "and this")
+	p.want("a request's second message")
 	if list := p.run("bob", "Dialogs.List", "requests: true").(*pb.ListDialogsResponse); len(list.Dialogs) != 1 {
 		t.Fatalf("bob has the requests %v, want eve's", list)
 	}

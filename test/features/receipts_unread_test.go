@@ -2,6 +2,7 @@ package features_test
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"testing"
 
@@ -38,6 +39,7 @@ type unreadFixture struct {
 	hidden  []map[uint64]bool
 	calls   []uint64 // seqs of messages
 	whom    map[uint64]int
+	author  map[uint64]int
 }
 
 func newUnreadFixture(t *testing.T, members int, features ...entity.Feature) *unreadFixture {
@@ -45,7 +47,7 @@ func newUnreadFixture(t *testing.T, members int, features ...entity.Feature) *un
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &unreadFixture{server: &server{featuretest.NewServer(t, reg)}, gone: map[uint64]bool{}, whom: map[uint64]int{}}
+	c := &unreadFixture{server: &server{featuretest.NewServer(t, reg)}, gone: map[uint64]bool{}, whom: map[uint64]int{}, author: map[uint64]int{}}
 	for i := range members {
 		who := caller(1, fmt.Sprint("member", i))
 		if i == 0 {
@@ -60,15 +62,22 @@ func newUnreadFixture(t *testing.T, members int, features ...entity.Feature) *un
 	return c
 }
 
-// say sends a message that mentions a member.
+// say sends a message that mentions a member, from an author who has seen all earlier messages.
 func (c *unreadFixture) say(who, whom int) {
+	c.T.Helper()
+	c.sayHavingSeen(who, whom, math.MaxUint64)
+}
+
+func (c *unreadFixture) sayHavingSeen(who, whom int, lastSeen uint64) {
 	c.T.Helper()
 	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "hello", Entities: []*pb.TextEntity{
 		{Type: "mention", Length: 5, Value: c.members[whom].User},
 	}}}}
-	seq := do[*pb.SendResponse](c.server, c.members[who], "Messages.Send", &pb.SendRequest{ConversationId: c.team, Content: content}).Seq
+	req := &pb.SendRequest{ConversationId: c.team, Content: content, LastSeenSeq: lastSeen}
+	seq := do[*pb.SendResponse](c.server, c.members[who], "Messages.Send", req).Seq
 	c.calls = append(c.calls, seq)
-	c.read[who] = seq
+	c.read[who] = max(c.read[who], min(lastSeen, seq))
+	c.author[seq] = who
 	c.whom[seq] = whom
 }
 
@@ -118,7 +127,7 @@ func (c *unreadFixture) compare(when string) {
 	for i, who := range c.members {
 		unread, mentions := uint32(0), uint32(0)
 		for _, seq := range c.calls {
-			if seq > c.read[i] && !c.gone[seq] && !c.hidden[i][seq] {
+			if seq > c.read[i] && c.author[seq] != i && !c.gone[seq] && !c.hidden[i][seq] {
 				unread++
 				if whom, ok := c.whom[seq]; ok && whom == i {
 					mentions++
@@ -205,7 +214,7 @@ func (c *unreadFixture) sendMany(n int) {
 		head := do[*pb.ListDialogsResponse](c.server, c.members[0], "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0].State.Head
 		for seq := head - now + 1; seq <= head; seq++ {
 			c.calls = append(c.calls, seq)
-			c.read[0] = seq
+			c.author[seq] = 0
 		}
 	}
 }
@@ -315,11 +324,11 @@ func TestReceipts_SilentMemberIsCountedAfterWriting(t *testing.T) {
 }
 
 // TestReceipts_MessageCostsNoRowPerMember counts rows. A message is one event row, and a
-// marker is written only occasionally, even if the other person marks each message as read
-// before they answer.
+// marker is written only occasionally, whether the other person marks each message as read
+// before they answer, sends their position with the answer, or never reads.
 func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 	t.Parallel()
-	for _, reading := range []bool{false, true} {
+	for _, reading := range []string{"marks", "sends", "never"} {
 		s := newServer(t)
 		both := []entity.Caller{caller(1, "alice"), caller(1, "bob")}
 		ab := do[*pb.OpenDirectResponse](s, both[0], "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
@@ -327,7 +336,11 @@ func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 		written := 0
 		const messages = 10 * conversation.OwnMessageLookahead
 		for i := range messages {
-			call, refused := s.Registry.NewCall(send, both[i%2], &pb.SendRequest{ConversationId: ab, Content: pb.TextContent("hello")})
+			req := &pb.SendRequest{ConversationId: ab, Content: pb.TextContent("hello")}
+			if reading == "sends" {
+				req.LastSeenSeq = uint64(i + 1)
+			}
+			call, refused := s.Registry.NewCall(send, both[i%2], req)
 			if refused != nil {
 				t.Fatal(refused)
 			}
@@ -336,15 +349,19 @@ func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 				t.Fatal(err, out.Err)
 			}
 			written += len(out.Writes) - 1
-			if reading {
+			if reading == "marks" {
 				seq := out.Reply.(*pb.SendResponse).Seq
 				do[*pb.MarkReadResponse](s, both[1-i%2], "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: ab, Seq: seq})
 			}
 		}
 		// For every OwnMessageLookahead messages, each user's read marker is written once, and one row records the
-		// requests.
-		if most := 3 * messages / conversation.OwnMessageLookahead; written > most {
-			t.Errorf("reading %t: %d messages have written %d rows beside themselves, want %d at most", reading, messages, written, most)
+		// requests. A user who never reads also writes a bitmap.
+		most := 3 * messages / conversation.OwnMessageLookahead
+		if reading == "never" {
+			most = 5 * messages / conversation.OwnMessageLookahead
+		}
+		if written > most {
+			t.Errorf("reading %s: %d messages have written %d rows beside themselves, want %d at most", reading, messages, written, most)
 		}
 	}
 }

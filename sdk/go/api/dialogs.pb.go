@@ -37,7 +37,7 @@ type ListDialogsRequest struct {
 	Archived bool `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`
 	// Return pinned dialogs first, in pin order.
 	PinnedFirst bool `protobuf:"varint,4,opt,name=pinned_first,json=pinnedFirst,proto3" json:"pinned_first,omitempty"`
-	// Include unread totals for the whole list.
+	// Include unread totals for the whole list. The main list's totals include message requests.
 	Totals bool `protobuf:"varint,5,opt,name=totals,proto3" json:"totals,omitempty"`
 	// Include the cards of the users that the page refers to.
 	People bool `protobuf:"varint,6,opt,name=people,proto3" json:"people,omitempty"`

@@ -441,7 +441,11 @@ type SendRequest struct {
 	// Only bots can set it.
 	Markup *ReplyMarkup `protobuf:"bytes,8,opt,name=markup,proto3" json:"markup,omitempty"`
 	// For an inline bot's result, the value from Inline.Prepare.
-	Via           *ViaBot `protobuf:"bytes,66,opt,name=via,proto3" json:"via,omitempty"`
+	Via *ViaBot `protobuf:"bytes,66,opt,name=via,proto3" json:"via,omitempty"`
+	// The seq of the last message that the sender had seen when they wrote this one. Messages up to it are marked as
+	// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
+	// conversation marks all.
+	LastSeenSeq   uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -544,6 +548,13 @@ func (x *SendRequest) GetVia() *ViaBot {
 		return x.Via
 	}
 	return nil
+}
+
+func (x *SendRequest) GetLastSeenSeq() uint64 {
+	if x != nil {
+		return x.LastSeenSeq
+	}
+	return 0
 }
 
 // ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
@@ -866,7 +877,9 @@ type ForwardRequest struct {
 	// As in SendRequest.
 	AutoDeleteSeconds uint32 `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
 	// As in SendRequest.
-	Silent        bool `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`
+	Silent bool `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`
+	// As in SendRequest. It is a seq of the destination.
+	LastSeenSeq   uint64 `protobuf:"varint,7,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -941,6 +954,13 @@ func (x *ForwardRequest) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *ForwardRequest) GetLastSeenSeq() uint64 {
+	if x != nil {
+		return x.LastSeenSeq
+	}
+	return 0
 }
 
 type ForwardResponse struct {
@@ -4565,7 +4585,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12.\n" +
 	"\acontent\x18\x04 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x12\x16\n" +
-	"\x06system\x18\x05 \x01(\bR\x06system\"\xba\x03\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\xde\x03\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4578,7 +4598,8 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"fileSource\x12\x16\n" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x120\n" +
 	"\x06markup\x18\b \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12%\n" +
-	"\x03via\x18B \x01(\v2\x13.kith.api.v1.ViaBotR\x03via\"\x8e\x01\n" +
+	"\x03via\x18B \x01(\v2\x13.kith.api.v1.ViaBotR\x03via\x12\"\n" +
+	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\"\x8e\x01\n" +
 	"\x06ViaBot\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x120\n" +
 	"\x06markup\x18\x02 \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\x1d\n" +
@@ -4609,7 +4630,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
-	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\xe2\x01\n" +
+	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\x86\x02\n" +
 	"\x0eForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4617,7 +4638,8 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12,\n" +
 	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
 	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
-	"\x06silent\x18\x06 \x01(\bR\x06silent\"%\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\x12\"\n" +
+	"\rlast_seen_seq\x18\a \x01(\x04R\vlastSeenSeq\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"\xc9\x01\n" +
 	"\vEditRequest\x12'\n" +

@@ -49,7 +49,9 @@ type CreatePollRequest struct {
 	// As in SendRequest.
 	Silent bool `protobuf:"varint,12,opt,name=silent,proto3" json:"silent,omitempty"`
 	// As in SendRequest.
-	Markup        *ReplyMarkup `protobuf:"bytes,13,opt,name=markup,proto3" json:"markup,omitempty"`
+	Markup *ReplyMarkup `protobuf:"bytes,13,opt,name=markup,proto3" json:"markup,omitempty"`
+	// As in SendRequest.
+	LastSeenSeq   uint64 `protobuf:"varint,20,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -173,6 +175,13 @@ func (x *CreatePollRequest) GetMarkup() *ReplyMarkup {
 		return x.Markup
 	}
 	return nil
+}
+
+func (x *CreatePollRequest) GetLastSeenSeq() uint64 {
+	if x != nil {
+		return x.LastSeenSeq
+	}
+	return 0
 }
 
 // PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
@@ -1062,7 +1071,7 @@ var File_kith_api_v1_polls_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_polls_proto_rawDesc = "" +
 	"\n" +
-	"\x17kith/api/v1/polls.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/markup.proto\x1a\x1akith/api/v1/messages.proto\"\xe4\x03\n" +
+	"\x17kith/api/v1/polls.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/markup.proto\x1a\x1akith/api/v1/messages.proto\"\x88\x04\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1078,7 +1087,8 @@ const file_kith_api_v1_polls_proto_rawDesc = "" +
 	" \x01(\rR\x11autoDeleteSeconds\x12(\n" +
 	"\x05reply\x18\v \x01(\v2\x12.kith.api.v1.ReplyR\x05reply\x12\x16\n" +
 	"\x06silent\x18\f \x01(\bR\x06silent\x120\n" +
-	"\x06markup\x18\r \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\"D\n" +
+	"\x06markup\x18\r \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\"\n" +
+	"\rlast_seen_seq\x18\x14 \x01(\x04R\vlastSeenSeq\"D\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12 \n" +
 	"\vexplanation\x18\x02 \x01(\tR\vexplanation\"6\n" +

@@ -361,6 +361,114 @@ func (x *ReadersResponse) GetDelivered() []string {
 	return nil
 }
 
+type ReadThroughRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	// The seq of the caller's latest message.
+	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadThroughRequest) Reset() {
+	*x = ReadThroughRequest{}
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadThroughRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadThroughRequest) ProtoMessage() {}
+
+func (x *ReadThroughRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadThroughRequest.ProtoReflect.Descriptor instead.
+func (*ReadThroughRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReadThroughRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ReadThroughRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type ReadThroughResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Another member has read the messages up to this seq, which is at most the requested one.
+	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	// Whether the caller gets no group receipts here: their own are off, the group has more than `max_readers_group`
+	// members, or the conversation is not a group. In a direct conversation, use `peer_read` in DialogState.
+	Unavailable   bool `protobuf:"varint,2,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadThroughResponse) Reset() {
+	*x = ReadThroughResponse{}
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadThroughResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadThroughResponse) ProtoMessage() {}
+
+func (x *ReadThroughResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadThroughResponse.ProtoReflect.Descriptor instead.
+func (*ReadThroughResponse) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ReadThroughResponse) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *ReadThroughResponse) GetUnavailable() bool {
+	if x != nil {
+		return x.Unavailable
+	}
+	return false
+}
+
 type SetSharingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -371,7 +479,7 @@ type SetSharingRequest struct {
 
 func (x *SetSharingRequest) Reset() {
 	*x = SetSharingRequest{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[6]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +491,7 @@ func (x *SetSharingRequest) String() string {
 func (*SetSharingRequest) ProtoMessage() {}
 
 func (x *SetSharingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[6]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +504,7 @@ func (x *SetSharingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSharingRequest.ProtoReflect.Descriptor instead.
 func (*SetSharingRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{6}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetSharingRequest) GetRequestId() string {
@@ -421,7 +529,7 @@ type SetSharingResponse struct {
 
 func (x *SetSharingResponse) Reset() {
 	*x = SetSharingResponse{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[7]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -433,7 +541,7 @@ func (x *SetSharingResponse) String() string {
 func (*SetSharingResponse) ProtoMessage() {}
 
 func (x *SetSharingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[7]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -446,7 +554,7 @@ func (x *SetSharingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSharingResponse.ProtoReflect.Descriptor instead.
 func (*SetSharingResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{7}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{9}
 }
 
 type SharingRequest struct {
@@ -457,7 +565,7 @@ type SharingRequest struct {
 
 func (x *SharingRequest) Reset() {
 	*x = SharingRequest{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[8]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +577,7 @@ func (x *SharingRequest) String() string {
 func (*SharingRequest) ProtoMessage() {}
 
 func (x *SharingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[8]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,7 +590,7 @@ func (x *SharingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingRequest.ProtoReflect.Descriptor instead.
 func (*SharingRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{8}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{10}
 }
 
 type SharingResponse struct {
@@ -495,7 +603,7 @@ type SharingResponse struct {
 
 func (x *SharingResponse) Reset() {
 	*x = SharingResponse{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[9]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +615,7 @@ func (x *SharingResponse) String() string {
 func (*SharingResponse) ProtoMessage() {}
 
 func (x *SharingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[9]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +628,7 @@ func (x *SharingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingResponse.ProtoReflect.Descriptor instead.
 func (*SharingResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{9}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SharingResponse) GetOn() bool {
@@ -580,7 +688,7 @@ type DialogInfo struct {
 
 func (x *DialogInfo) Reset() {
 	*x = DialogInfo{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[10]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -592,7 +700,7 @@ func (x *DialogInfo) String() string {
 func (*DialogInfo) ProtoMessage() {}
 
 func (x *DialogInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[10]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -605,7 +713,7 @@ func (x *DialogInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogInfo.ProtoReflect.Descriptor instead.
 func (*DialogInfo) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{10}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DialogInfo) GetType() Conversation_Type {
@@ -777,7 +885,7 @@ type DialogState struct {
 
 func (x *DialogState) Reset() {
 	*x = DialogState{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[11]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -789,7 +897,7 @@ func (x *DialogState) String() string {
 func (*DialogState) ProtoMessage() {}
 
 func (x *DialogState) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[11]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -802,7 +910,7 @@ func (x *DialogState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogState.ProtoReflect.Descriptor instead.
 func (*DialogState) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{11}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DialogState) GetLast() *Event {
@@ -901,7 +1009,7 @@ type ReadMoved struct {
 
 func (x *ReadMoved) Reset() {
 	*x = ReadMoved{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[12]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +1021,7 @@ func (x *ReadMoved) String() string {
 func (*ReadMoved) ProtoMessage() {}
 
 func (x *ReadMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[12]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +1034,7 @@ func (x *ReadMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMoved.ProtoReflect.Descriptor instead.
 func (*ReadMoved) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReadMoved) GetUserId() string {
@@ -955,7 +1063,7 @@ type DeliveredMoved struct {
 
 func (x *DeliveredMoved) Reset() {
 	*x = DeliveredMoved{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[13]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1075,7 @@ func (x *DeliveredMoved) String() string {
 func (*DeliveredMoved) ProtoMessage() {}
 
 func (x *DeliveredMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[13]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1088,7 @@ func (x *DeliveredMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveredMoved.ProtoReflect.Descriptor instead.
 func (*DeliveredMoved) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeliveredMoved) GetUserId() string {
@@ -1007,7 +1115,7 @@ type SharingChanged struct {
 
 func (x *SharingChanged) Reset() {
 	*x = SharingChanged{}
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[14]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1127,7 @@ func (x *SharingChanged) String() string {
 func (*SharingChanged) ProtoMessage() {}
 
 func (x *SharingChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_receipts_proto_msgTypes[14]
+	mi := &file_kith_api_v1_receipts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1140,7 @@ func (x *SharingChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingChanged.ProtoReflect.Descriptor instead.
 func (*SharingChanged) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_receipts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SharingChanged) GetOn() bool {
@@ -1068,7 +1176,13 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"C\n" +
 	"\x0fReadersResponse\x12\x12\n" +
 	"\x04read\x18\x01 \x03(\tR\x04read\x12\x1c\n" +
-	"\tdelivered\x18\x02 \x03(\tR\tdelivered\"B\n" +
+	"\tdelivered\x18\x02 \x03(\tR\tdelivered\"O\n" +
+	"\x12ReadThroughRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"I\n" +
+	"\x13ReadThroughResponse\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12 \n" +
+	"\vunavailable\x18\x02 \x01(\bR\vunavailable\"B\n" +
 	"\x11SetSharingRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1122,11 +1236,12 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\" \n" +
 	"\x0eSharingChanged\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on2\x90\x03\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on2\xe7\x03\n" +
 	"\bReceipts\x12G\n" +
 	"\bMarkRead\x12\x1c.kith.api.v1.MarkReadRequest\x1a\x1d.kith.api.v1.MarkReadResponse\x12V\n" +
 	"\rMarkDelivered\x12!.kith.api.v1.MarkDeliveredRequest\x1a\".kith.api.v1.MarkDeliveredResponse\x12I\n" +
-	"\aReaders\x12\x1b.kith.api.v1.ReadersRequest\x1a\x1c.kith.api.v1.ReadersResponse\"\x03\x90\x02\x01\x12M\n" +
+	"\aReaders\x12\x1b.kith.api.v1.ReadersRequest\x1a\x1c.kith.api.v1.ReadersResponse\"\x03\x90\x02\x01\x12U\n" +
+	"\vReadThrough\x12\x1f.kith.api.v1.ReadThroughRequest\x1a .kith.api.v1.ReadThroughResponse\"\x03\x90\x02\x01\x12M\n" +
 	"\n" +
 	"SetSharing\x12\x1e.kith.api.v1.SetSharingRequest\x1a\x1f.kith.api.v1.SetSharingResponse\x12I\n" +
 	"\aSharing\x12\x1b.kith.api.v1.SharingRequest\x1a\x1c.kith.api.v1.SharingResponse\"\x03\x90\x02\x01B>\n" +
@@ -1144,7 +1259,7 @@ func file_kith_api_v1_receipts_proto_rawDescGZIP() []byte {
 	return file_kith_api_v1_receipts_proto_rawDescData
 }
 
-var file_kith_api_v1_receipts_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_kith_api_v1_receipts_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_kith_api_v1_receipts_proto_goTypes = []any{
 	(*MarkReadRequest)(nil),       // 0: kith.api.v1.MarkReadRequest
 	(*MarkReadResponse)(nil),      // 1: kith.api.v1.MarkReadResponse
@@ -1152,39 +1267,43 @@ var file_kith_api_v1_receipts_proto_goTypes = []any{
 	(*MarkDeliveredResponse)(nil), // 3: kith.api.v1.MarkDeliveredResponse
 	(*ReadersRequest)(nil),        // 4: kith.api.v1.ReadersRequest
 	(*ReadersResponse)(nil),       // 5: kith.api.v1.ReadersResponse
-	(*SetSharingRequest)(nil),     // 6: kith.api.v1.SetSharingRequest
-	(*SetSharingResponse)(nil),    // 7: kith.api.v1.SetSharingResponse
-	(*SharingRequest)(nil),        // 8: kith.api.v1.SharingRequest
-	(*SharingResponse)(nil),       // 9: kith.api.v1.SharingResponse
-	(*DialogInfo)(nil),            // 10: kith.api.v1.DialogInfo
-	(*DialogState)(nil),           // 11: kith.api.v1.DialogState
-	(*ReadMoved)(nil),             // 12: kith.api.v1.ReadMoved
-	(*DeliveredMoved)(nil),        // 13: kith.api.v1.DeliveredMoved
-	(*SharingChanged)(nil),        // 14: kith.api.v1.SharingChanged
-	(Conversation_Type)(0),        // 15: kith.api.v1.Conversation.Type
-	(Role)(0),                     // 16: kith.api.v1.Role
-	(*Permissions)(nil),           // 17: kith.api.v1.Permissions
-	(*MemberRights)(nil),          // 18: kith.api.v1.MemberRights
-	(*Event)(nil),                 // 19: kith.api.v1.Event
+	(*ReadThroughRequest)(nil),    // 6: kith.api.v1.ReadThroughRequest
+	(*ReadThroughResponse)(nil),   // 7: kith.api.v1.ReadThroughResponse
+	(*SetSharingRequest)(nil),     // 8: kith.api.v1.SetSharingRequest
+	(*SetSharingResponse)(nil),    // 9: kith.api.v1.SetSharingResponse
+	(*SharingRequest)(nil),        // 10: kith.api.v1.SharingRequest
+	(*SharingResponse)(nil),       // 11: kith.api.v1.SharingResponse
+	(*DialogInfo)(nil),            // 12: kith.api.v1.DialogInfo
+	(*DialogState)(nil),           // 13: kith.api.v1.DialogState
+	(*ReadMoved)(nil),             // 14: kith.api.v1.ReadMoved
+	(*DeliveredMoved)(nil),        // 15: kith.api.v1.DeliveredMoved
+	(*SharingChanged)(nil),        // 16: kith.api.v1.SharingChanged
+	(Conversation_Type)(0),        // 17: kith.api.v1.Conversation.Type
+	(Role)(0),                     // 18: kith.api.v1.Role
+	(*Permissions)(nil),           // 19: kith.api.v1.Permissions
+	(*MemberRights)(nil),          // 20: kith.api.v1.MemberRights
+	(*Event)(nil),                 // 21: kith.api.v1.Event
 }
 var file_kith_api_v1_receipts_proto_depIdxs = []int32{
-	15, // 0: kith.api.v1.DialogInfo.type:type_name -> kith.api.v1.Conversation.Type
-	16, // 1: kith.api.v1.DialogInfo.role:type_name -> kith.api.v1.Role
-	17, // 2: kith.api.v1.DialogInfo.permissions:type_name -> kith.api.v1.Permissions
-	18, // 3: kith.api.v1.DialogInfo.custom_rights:type_name -> kith.api.v1.MemberRights
-	19, // 4: kith.api.v1.DialogState.last:type_name -> kith.api.v1.Event
+	17, // 0: kith.api.v1.DialogInfo.type:type_name -> kith.api.v1.Conversation.Type
+	18, // 1: kith.api.v1.DialogInfo.role:type_name -> kith.api.v1.Role
+	19, // 2: kith.api.v1.DialogInfo.permissions:type_name -> kith.api.v1.Permissions
+	20, // 3: kith.api.v1.DialogInfo.custom_rights:type_name -> kith.api.v1.MemberRights
+	21, // 4: kith.api.v1.DialogState.last:type_name -> kith.api.v1.Event
 	0,  // 5: kith.api.v1.Receipts.MarkRead:input_type -> kith.api.v1.MarkReadRequest
 	2,  // 6: kith.api.v1.Receipts.MarkDelivered:input_type -> kith.api.v1.MarkDeliveredRequest
 	4,  // 7: kith.api.v1.Receipts.Readers:input_type -> kith.api.v1.ReadersRequest
-	6,  // 8: kith.api.v1.Receipts.SetSharing:input_type -> kith.api.v1.SetSharingRequest
-	8,  // 9: kith.api.v1.Receipts.Sharing:input_type -> kith.api.v1.SharingRequest
-	1,  // 10: kith.api.v1.Receipts.MarkRead:output_type -> kith.api.v1.MarkReadResponse
-	3,  // 11: kith.api.v1.Receipts.MarkDelivered:output_type -> kith.api.v1.MarkDeliveredResponse
-	5,  // 12: kith.api.v1.Receipts.Readers:output_type -> kith.api.v1.ReadersResponse
-	7,  // 13: kith.api.v1.Receipts.SetSharing:output_type -> kith.api.v1.SetSharingResponse
-	9,  // 14: kith.api.v1.Receipts.Sharing:output_type -> kith.api.v1.SharingResponse
-	10, // [10:15] is the sub-list for method output_type
-	5,  // [5:10] is the sub-list for method input_type
+	6,  // 8: kith.api.v1.Receipts.ReadThrough:input_type -> kith.api.v1.ReadThroughRequest
+	8,  // 9: kith.api.v1.Receipts.SetSharing:input_type -> kith.api.v1.SetSharingRequest
+	10, // 10: kith.api.v1.Receipts.Sharing:input_type -> kith.api.v1.SharingRequest
+	1,  // 11: kith.api.v1.Receipts.MarkRead:output_type -> kith.api.v1.MarkReadResponse
+	3,  // 12: kith.api.v1.Receipts.MarkDelivered:output_type -> kith.api.v1.MarkDeliveredResponse
+	5,  // 13: kith.api.v1.Receipts.Readers:output_type -> kith.api.v1.ReadersResponse
+	7,  // 14: kith.api.v1.Receipts.ReadThrough:output_type -> kith.api.v1.ReadThroughResponse
+	9,  // 15: kith.api.v1.Receipts.SetSharing:output_type -> kith.api.v1.SetSharingResponse
+	11, // 16: kith.api.v1.Receipts.Sharing:output_type -> kith.api.v1.SharingResponse
+	11, // [11:17] is the sub-list for method output_type
+	5,  // [5:11] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
 	5,  // [5:5] is the sub-list for extension extendee
 	0,  // [0:5] is the sub-list for field type_name
@@ -1203,7 +1322,7 @@ func file_kith_api_v1_receipts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_receipts_proto_rawDesc), len(file_kith_api_v1_receipts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

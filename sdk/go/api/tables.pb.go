@@ -379,6 +379,11 @@ var ReceiptsMarkDelivered = Method[MarkDeliveredRequest, MarkDeliveredResponse]{
 // after `readers_window`.
 var ReceiptsReaders = Method[ReadersRequest, ReadersResponse]{MethodInfo{Name: "Receipts.Readers", Query: true}}
 
+// ReceiptsReadThrough returns how far the other members of a group have read, so that a client can show which of the
+// caller's messages have a reader. It counts the members that Readers would list. Groups do not broadcast read
+// markers, so call it again while a message on screen has no reader.
+var ReceiptsReadThrough = Method[ReadThroughRequest, ReadThroughResponse]{MethodInfo{Name: "Receipts.ReadThrough", Query: true}}
+
 // ReceiptsSetSharing turns the caller's read receipts on or off. While they are off, the caller cannot see other
 // users' receipts either. The change is applied to the caller's conversations asynchronously.
 var ReceiptsSetSharing = Method[SetSharingRequest, SetSharingResponse]{MethodInfo{Name: "Receipts.SetSharing"}}
@@ -841,7 +846,8 @@ var ThreadsList = Method[ListThreadsRequest, ListThreadsResponse]{MethodInfo{Nam
 // ThreadsSetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read.
 var ThreadsSetFollowing = Method[FollowThreadRequest, ThreadResponse]{MethodInfo{Name: "Threads.SetFollowing"}}
 
-// ThreadsMarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward.
+// ThreadsMarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. If a
+// follower can no longer read the thread, it still dismisses their notice, and returns no thread.
 var ThreadsMarkRead = Method[MarkThreadReadRequest, ThreadResponse]{MethodInfo{Name: "Threads.MarkRead"}}
 
 // ThreadsDescribe returns a thread, its chat and a page of its followers, for an app's backend.
@@ -2715,6 +2721,7 @@ var methods = []*MethodInfo{
 	&ReactionsReact.MethodInfo,
 	&ReceiptsMarkDelivered.MethodInfo,
 	&ReceiptsMarkRead.MethodInfo,
+	&ReceiptsReadThrough.MethodInfo,
 	&ReceiptsReaders.MethodInfo,
 	&ReceiptsSetSharing.MethodInfo,
 	&ReceiptsSharing.MethodInfo,

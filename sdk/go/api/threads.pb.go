@@ -85,7 +85,7 @@ type ThreadItem struct {
 	Seq uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The number of replies, except deleted ones.
 	Replies uint32 `protobuf:"varint,3,opt,name=replies,proto3" json:"replies,omitempty"`
-	// Unix milliseconds. Zero if there has been no reply.
+	// The time of the last remaining reply in Unix milliseconds, or 0 if there is none.
 	LastReplyAt int64                `protobuf:"varint,4,opt,name=last_reply_at,json=lastReplyAt,proto3" json:"last_reply_at,omitempty"`
 	Following   ThreadItem_Following `protobuf:"varint,5,opt,name=following,proto3,enum=kith.api.v1.ThreadItem_Following" json:"following,omitempty"`
 	// The number of unread replies. Zero unless the caller follows the thread.
@@ -931,7 +931,8 @@ func (*ClearThreadResponse) Descriptor() ([]byte, []int) {
 
 // ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
 // changed, at most four times per second. It has no fields if some members cannot read the root. Refetch the
-// visible threads then, and after a reconnect.
+// visible threads then, and after a reconnect. A user's devices also receive it when the user reads a thread, or
+// changes whether they follow it.
 type ThreadChanged struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The root's seq.

@@ -369,6 +369,12 @@ export interface Methods {
    */
   'Receipts.Readers': [ReadersRequest, ReadersResponse];
   /**
+   * ReadThrough returns how far the other members of a group have read, so that a client can show which of the
+   * caller's messages have a reader. It counts the members that Readers would list. Groups do not broadcast read
+   * markers, so call it again while a message on screen has no reader.
+   */
+  'Receipts.ReadThrough': [ReadThroughRequest, ReadThroughResponse];
+  /**
    * SetSharing turns the caller's read receipts on or off. While they are off, the caller cannot see other
    * users' receipts either. The change is applied to the caller's conversations asynchronously.
    */
@@ -862,7 +868,10 @@ export interface Methods {
   'Threads.List': [ListThreadsRequest, ListThreadsResponse];
   /** SetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read. */
   'Threads.SetFollowing': [FollowThreadRequest, ThreadResponse];
-  /** MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. */
+  /**
+   * MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. If a
+   * follower can no longer read the thread, it still dismisses their notice, and returns no thread.
+   */
   'Threads.MarkRead': [MarkThreadReadRequest, ThreadResponse];
   /** Describe returns a thread, its chat and a page of its followers, for an app's backend. */
   'Threads.Describe': [DescribeThreadRequest, DescribeThreadResponse];
@@ -2373,6 +2382,7 @@ export type Query =
   | 'People.Get'
   | 'People.Preview'
   | 'Receipts.Readers'
+  | 'Receipts.ReadThrough'
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
@@ -3142,6 +3152,12 @@ export interface SendRequest {
   markup?: ReplyMarkup;
   /** For an inline bot's result, the value from Inline.Prepare. */
   via?: ViaBot;
+  /**
+   * The seq of the last message that the sender had seen when they wrote this one. Messages up to it are marked as
+   * read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
+   * conversation marks all.
+   */
+  last_seen_seq?: number;
 }
 
 /**
@@ -3226,6 +3242,8 @@ export interface ForwardRequest {
   auto_delete_seconds?: number;
   /** As in SendRequest. */
   silent?: boolean;
+  /** As in SendRequest. It is a seq of the destination. */
+  last_seen_seq?: number;
 }
 
 export interface ForwardResponse {
@@ -4286,6 +4304,8 @@ export interface CreatePollRequest {
   silent?: boolean;
   /** As in SendRequest. */
   markup?: ReplyMarkup;
+  /** As in SendRequest. */
+  last_seen_seq?: number;
 }
 
 /**
@@ -5656,6 +5676,22 @@ export interface ReadersResponse {
   delivered?: string[];
 }
 
+export interface ReadThroughRequest {
+  conversation_id: number;
+  /** The seq of the caller's latest message. */
+  seq?: number;
+}
+
+export interface ReadThroughResponse {
+  /** Another member has read the messages up to this seq, which is at most the requested one. */
+  seq?: number;
+  /**
+   * Whether the caller gets no group receipts here: their own are off, the group has more than `max_readers_group`
+   * members, or the conversation is not a group. In a direct conversation, use `peer_read` in DialogState.
+   */
+  unavailable?: boolean;
+}
+
 export interface SetSharingRequest {
   request_id?: string;
   on?: boolean;
@@ -5798,7 +5834,7 @@ export interface ListDialogsRequest {
   archived?: boolean;
   /** Return pinned dialogs first, in pin order. */
   pinned_first?: boolean;
-  /** Include unread totals for the whole list. */
+  /** Include unread totals for the whole list. The main list's totals include message requests. */
   totals?: boolean;
   /** Include the cards of the users that the page refers to. */
   people?: boolean;
@@ -7782,7 +7818,7 @@ export interface ThreadItem {
   seq?: number;
   /** The number of replies, except deleted ones. */
   replies?: number;
-  /** Unix milliseconds. Zero if there has been no reply. */
+  /** The time of the last remaining reply in Unix milliseconds, or 0 if there is none. */
   last_reply_at?: number;
   following?: ThreadItemFollowing;
   /** The number of unread replies. Zero unless the caller follows the thread. */
@@ -7892,7 +7928,8 @@ export type ClearThreadResponse = Record<string, never>;
 /**
  * ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
  * changed, at most four times per second. It has no fields if some members cannot read the root. Refetch the
- * visible threads then, and after a reconnect.
+ * visible threads then, and after a reconnect. A user's devices also receive it when the user reads a thread, or
+ * changes whether they follow it.
  */
 export interface ThreadChanged {
   /** The root's seq. */

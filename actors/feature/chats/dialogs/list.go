@@ -125,6 +125,9 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 		}
 		if isRequest(d) && totals != nil {
 			totals.Requests++
+			if isMainList(req) && !d.GetSettings().GetHidden() {
+				count(totals, seen, d.GetSettings(), v.Now().UnixMilli())
+			}
 		}
 		if !matchesFilter(req, d) || seen.Deleted {
 			continue
@@ -153,6 +156,10 @@ func availableSummaries(v *entity.View, reqs []*pb.DialogSummaryRequest) []entit
 		})
 		return summary
 	})
+}
+
+func isMainList(req *pb.ListDialogsRequest) bool {
+	return !req.Requests && !req.Archived && !req.Hidden
 }
 
 func isRequest(d *pb.Dialog) bool { return !d.Left && d.Side == pb.Side_ASKED }

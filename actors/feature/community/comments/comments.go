@@ -49,6 +49,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Query(listThreads),
 	entity.Query(threadState),
 	entity.Query(chatOf),
+	entity.Query(rootAuthors),
 	entity.Command(announceThread),
 	entity.Command(setFollowing),
 	entity.Command(markRead),

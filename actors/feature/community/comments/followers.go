@@ -40,25 +40,45 @@ func setFollowing(tx *entity.Tx, req *pb.FollowThreadRequest) (*pb.ThreadRespons
 		markNoticeSeen(tx)
 	}
 	resetNotice(tx, me)
+	syncDevices(tx)
 	return &pb.ThreadResponse{Thread: threadItem(&tx.View)}, nil
 }
 
 func markRead(tx *entity.Tx, req *pb.MarkThreadReadRequest) (*pb.ThreadResponse, error) {
+	me, _ := conversation.Member(tx, tx.Caller().User)
 	if _, err := requireChatThread(tx, req.ConversationId, req.Seq); err != nil {
-		return nil, err
+		if me == nil || !conversation.IsChatThread(tx) {
+			return nil, err
+		}
+		markNoticeSeen(tx) // The notice can outlive the user's access.
+		return &pb.ThreadResponse{}, nil
 	}
-	if me, _ := conversation.Member(tx, tx.Caller().User); me != nil { // Other readers leave no trace.
-		advanceMarker(tx, me, req.Through)
+	if me != nil { // Other readers leave no trace.
+		if advanceMarker(tx, me, req.Through) {
+			syncDevices(tx)
+		}
 		markNoticeSeen(tx)
 		resetNotice(tx, me)
 	}
 	return &pb.ThreadResponse{Thread: threadItem(&tx.View)}, nil
 }
 
-func advanceMarker(tx *entity.Tx, m *pb.Member, through uint64) {
-	if to := conversation.MessageAt(&tx.View, through); to.Ordinal > conversation.ReadPosition(&tx.View, m).Ordinal {
+// advanceMarker reports whether m's read position has moved.
+func advanceMarker(tx *entity.Tx, m *pb.Member, through uint64) bool {
+	to := conversation.MessageAt(&tx.View, through)
+	moves := to.Ordinal > conversation.ReadPosition(&tx.View, m).Ordinal
+	if moves {
 		conversation.AdvanceMarker(tx, m, to)
 	}
+	return moves
+}
+
+// syncDevices makes the caller's devices fetch the thread's unread count again.
+func syncDevices(tx *entity.Tx) {
+	info := conversation.Of(tx)
+	thread, _ := threads.Get(tx)
+	change := &pb.ThreadChanged{Seq: info.Post, Replies: thread.GetTotal(), LastReplyAt: thread.GetLastReplyAt()}
+	tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.AnnounceThreadRequest{Change: change, OnlyCaller: true})
 }
 
 func markNoticeSeen(tx *entity.Tx) {
@@ -80,6 +100,7 @@ func resetNotice(tx *entity.Tx, m *pb.Member) {
 }
 
 // follow makes a user follow the thread from its latest reply, which stays unread. It keeps an existing mute.
+// The reply's author keeps the read position that their request has set.
 func follow(tx *entity.Tx, userID string) *pb.Member {
 	if entity.IsAutomated(userID) {
 		return nil
@@ -90,7 +111,9 @@ func follow(tx *entity.Tx, userID string) *pb.Member {
 	}
 	if key := (pb.ThreadFollowerKey{Member: m.Number}); !followers.Has(tx, key) {
 		followers.Put(tx, key, &pb.ThreadFollower{})
-		advanceMarker(tx, m, tx.Head().Message-1)
+		if userID != tx.Caller().User {
+			advanceMarker(tx, m, tx.Head().Message-1)
+		}
 		resetNotice(tx, m)
 	}
 	return m
@@ -102,15 +125,18 @@ func notifyOfReply(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, acces
 	reply := tx.Head().Message
 	page := &pb.NotifyFollowersRequest{Reply: reply}
 	if me := follow(tx, tx.Caller().User); me != nil {
-		if !noticesDue.Has(tx, pb.ThreadNoticeDueKey{Member: me.Number}) {
+		if !noticesDue.Has(tx, pb.ThreadNoticeDueKey{Member: me.Number}) && !hasUnread(&tx.View, me) {
 			markNoticeSeen(tx)
+			resetNotice(tx, me)
 		}
-		advanceMarker(tx, me, reply)
-		resetNotice(tx, me)
 		page.Notified = append(page.Notified, me.Number)
 	}
-	if !thread.RootFollowed && access.Author != "" && conversation.ParentPostAccess(tx, access.Author).GetReads() {
-		follow(tx, access.Author)
+	if !thread.RootFollowed {
+		info := conversation.Of(tx)
+		authors := entity.AskOptional[*pb.RootAuthorsResponse](tx, &pb.RootAuthorsRequest{ConversationId: info.ParentId, Seq: info.Post})
+		for _, id := range authors.GetUserIds() {
+			follow(tx, id)
+		}
 	}
 	thread.RootFollowed = true
 	if conversation.IsQuiet(sent) {

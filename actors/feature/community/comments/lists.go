@@ -98,7 +98,24 @@ func unindexComment(tx *entity.Tx, seq uint64) {
 	updateComment(tx, row.Parent, func(c *pb.Comment) { c.Replies-- })
 	thread := threads.Edit(tx)
 	thread.Total--
+	thread.LastReplyAt = lastReplyAt(tx)
 	changed(tx, thread)
+}
+
+// lastReplyAt returns the time of the last remaining comment in Unix milliseconds, or 0 if there is none. A deleted
+// comment has a row only while it has replies, which follow it, so the last row is normally that comment.
+func lastReplyAt(tx *entity.Tx) int64 {
+	left := deleteBatch
+	for key, row := range conversation.Comments.ScanBefore(tx, pb.CommentKey{Seq: math.MaxUint64}) {
+		if e := tx.Event(key.Seq); e != nil && !row.Gone {
+			return tx.EventTime(e).UnixMilli()
+		}
+		left--
+		if left == 0 { // The comments have expired, and unlistPage has yet to reach them.
+			break
+		}
+	}
+	return 0
 }
 
 func unlistPage(tx *entity.Tx, req *pb.UnlistCommentsRequest) (*pb.UnlistCommentsResponse, error) {

@@ -122,10 +122,38 @@ func listThreads(v *entity.View, req *pb.ListThreadsRequest) (*pb.ListThreadsRes
 	return resp, nil
 }
 
+// rootAuthors returns the root's author or, for a channel's unsigned post, its admins. It omits users who cannot read
+// the thread.
+func rootAuthors(v *entity.View, req *pb.RootAuthorsRequest) (*pb.RootAuthorsResponse, error) {
+	resp := &pb.RootAuthorsResponse{}
+	root := v.Event(req.Seq)
+	if root == nil || !conversation.SupportsChatThreads(v) {
+		return resp, nil
+	}
+	authors := []string{root.By}
+	if root.By == "" && conversation.HidesMembers(v) {
+		for _, m := range conversation.ModeratorsToNotify(v, pb.Right_SEND, "") {
+			authors = append(authors, m.UserId)
+		}
+	}
+	for _, id := range authors {
+		if id != "" && conversation.ChatThreadAccess(v, id, req.Seq).Reads {
+			resp.UserIds = append(resp.UserIds, id)
+		}
+	}
+	return resp, nil
+}
+
 // announceThread runs on the group or channel.
 func announceThread(tx *entity.Tx, req *pb.AnnounceThreadRequest) (*pb.AnnounceThreadResponse, error) {
 	change := req.GetChange()
 	if !conversation.MessageExists(tx, change.GetSeq()) {
+		return &pb.AnnounceThreadResponse{}, nil
+	}
+	if req.OnlyCaller {
+		if conversation.ChatThreadAccess(&tx.View, tx.Caller().User, change.Seq).Reads {
+			tx.SignalAnonymous([]uint64{tx.Caller().Number}, change)
+		}
 		return &pb.AnnounceThreadResponse{}, nil
 	}
 	if !conversation.AllMayRead(tx, change.Seq) {

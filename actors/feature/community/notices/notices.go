@@ -25,6 +25,8 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.Command(markPeopleSeen),
 	entity.Command(notifyOfFollower),
 	entity.After(onPersonBlocked),
+	entity.After(onDialogLeft),
+	entity.After(onMessagesHidden),
 }}
 
 var _ = policy.NewDuration("activity_ttl", 30*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
@@ -52,6 +54,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 			return (req.Comment == 0 || c.Comment == req.Comment) && (req.Seq == 0 || isPersonal(c.Why))
 		})
 	case blockStops(req.Why) && user.HasBlocked(tx, tx.Person(by)):
+	case req.InChat && hasLeft(tx, req.ConversationId):
 	default:
 		renew(tx, row, old, newCause(tx, req, by))
 		user.PostNotices.Put(tx, key, row)

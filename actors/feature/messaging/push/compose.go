@@ -16,6 +16,7 @@ import (
 // Phrases are translated in internal/legal/words.
 const (
 	newMessage     = "New message"
+	messageRequest = "New message request"
 	deletedMessage = "This message was deleted."
 	reminder       = "Message reminder"
 )

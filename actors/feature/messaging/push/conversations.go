@@ -230,7 +230,9 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 			resp.Unheard = append(resp.Unheard, seq)
 		}
 	}
-	if after := max(req.After, resp.Read); after < req.Through && !conversation.HasPendingRequest(v, me) {
+	if after := max(req.After, resp.Read); conversation.HasPendingRequest(v, me) {
+		resp.Messages = requestCandidates(v, me, scope, after, req.Through)
+	} else if after < req.Through {
 		resp.Messages = candidates(v, me, scope, after, req.Through)
 	}
 	if info.Type == pb.Conversation_CHANNEL && slices.ContainsFunc(resp.Messages, func(m *pb.PushPeekResponse_Message) bool { return m.By == "" }) {
@@ -272,6 +274,9 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 	add := func(seq uint64, mentions bool) {
 		e, sent, err := conversation.MessageWithin(v, seq, scope)
 		if err != nil || sent.Content == nil || e.By == me.UserId || conversation.IsQuiet(sent) {
+			return
+		}
+		if e.By == "" && conversation.IsOwnUnsigned(v, me, e.Ordinal()) {
 			return
 		}
 		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited, Silent: sent.Silent}
@@ -319,6 +324,22 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		})
 	}
 	slices.SortFunc(all, func(a, b *pb.PushPeekResponse_Message) int { return cmp.Compare(b.Seq, a.Seq) })
+	return all
+}
+
+// requestCandidates is like candidates for a message request. To limit spam, only its first message is pushed, and
+// without the stranger's text.
+func requestCandidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, through uint64) []*pb.PushPeekResponse_Message {
+	first := conversation.FirstRequestMessage(v, me)
+	if first <= after || first > through {
+		return nil
+	}
+	all := candidates(v, me, scope, first-1, first)
+	for _, m := range all {
+		m.Text = ""
+		m.Phrase = messageRequest
+		m.TtlSeconds = 0
+	}
 	return all
 }
 

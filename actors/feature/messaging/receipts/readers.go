@@ -57,7 +57,7 @@ func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.
 		if m.Number == me.Number || isPrivate(row) || m.JoinedOrdinal >= message.Ordinal() { // Members who joined later were not recipients.
 			continue
 		}
-		read[m.UserId] = read[m.UserId] || row.GetOrdinal() >= message.Ordinal()
+		read[m.UserId] = read[m.UserId] && row.GetBehind() == 0 || row.GetOrdinal() >= message.Ordinal()
 		if read[m.UserId] || row.GetDelivered() >= message.Seq {
 			reached = append(reached, m)
 		}
@@ -84,8 +84,8 @@ func readByPeer(v *entity.View, me, other *pb.Member, message *entity.Event, res
 	}
 }
 
-// authorsAfter returns the users who sent a message shortly after the given one. They have implicitly read
-// it, even if their markers have not moved.
+// authorsAfter returns the users who sent a message shortly after the given one. Unless they are
+// behind, they have read it, even if their markers have not moved.
 func authorsAfter(v *entity.View, message *entity.Event) map[string]bool {
 	wrote := map[string]bool{}
 	v.MessagesAfter(message.Seq, func(e *entity.Event) bool {
@@ -93,4 +93,46 @@ func authorsAfter(v *entity.View, message *entity.Event) map[string]bool {
 		return e.Ordinal() < message.Ordinal()+conversation.OwnMessageLookahead
 	})
 	return wrote
+}
+
+// readThrough applies the rules of readers to all of the caller's messages up to req.Seq at once.
+func readThrough(v *entity.View, req *pb.ReadThroughRequest) (*pb.ReadThroughResponse, error) {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	if info := conversation.Of(v); info.Type != pb.Conversation_GROUP || int(info.Members) > maxReadersGroup.Of(v) || isPrivate(marker(v, me.Number)) {
+		return &pb.ReadThroughResponse{Unavailable: true}, nil
+	}
+	last := conversation.MessageAt(v, req.Seq)
+	positions := latestByAuthor(v, last)
+	var others []*pb.Member
+	for key := range conversation.CurrentMembers.Scan(v, nil) {
+		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
+		row := marker(v, m.Number)
+		if row.GetBehind() != 0 || row.GetRead() > positions[m.UserId] {
+			positions[m.UserId] = row.Read
+		}
+		if m.Number != me.Number && !isPrivate(row) && m.JoinedOrdinal < last.Ordinal && positions[m.UserId] > m.Since {
+			others = append(others, m)
+		}
+	}
+	resp := &pb.ReadThroughResponse{}
+	for _, m := range user.WithoutBlockers(v, others) {
+		resp.Seq = max(resp.Seq, min(positions[m.UserId], last.Seq))
+	}
+	return resp, nil
+}
+
+// latestByAuthor returns the seq of each user's latest message among those near the given one. A message further
+// ahead has moved its author's marker past it.
+func latestByAuthor(v *entity.View, near conversation.Position) map[string]uint64 {
+	latest := map[string]uint64{}
+	v.MessagesAfter(near.Seq-min(near.Seq, conversation.OwnMessageLookahead), func(e *entity.Event) bool {
+		if sent, _ := e.Body.(*pb.MessageSent); sent.GetImported() == nil {
+			latest[e.By] = e.Seq
+		}
+		return e.Ordinal() < near.Ordinal+conversation.OwnMessageLookahead
+	})
+	return latest
 }

@@ -30,6 +30,7 @@ var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 	entity.After(onMessagesExpired),
 
 	entity.Query(readers),
+	entity.Query(readThrough),
 	entity.Command(setSharing),
 	entity.Command(sharePage),
 	entity.Command(share),
@@ -117,11 +118,22 @@ func isMarkerVisible(v entity.Viewer, m, other *pb.Member) bool {
 // else's.
 func isPrivate(row *pb.ReadMarker) bool { return row.GetOff() || row.GetDiscreet() }
 
-// advanceAuthorMarker marks everything before a new message as read by its author. It ignores messages
-// sent by the server.
+// A sendRequest is a request that sends a message, and says what its author had seen.
+type sendRequest interface{ GetLastSeenSeq() uint64 }
+
+// advanceAuthorMarker runs for every new message, however it was sent. It marks as read what the request says that
+// the author had seen. A message from a timer, or a call's record, has no such request, and marks nothing.
 func advanceAuthorMarker(tx *entity.Tx, _ *pb.MessageSent) error {
-	if me, ok := conversation.Member(tx, tx.Caller().User); ok {
-		conversation.RecordOwnMessage(tx, me)
+	me, current := conversation.Member(tx, tx.Caller().User)
+	if me.GetNumber() == 0 || conversation.IsThread(tx) && !conversation.IsChatThread(tx) { // Comments have no unread count.
+		return nil
+	}
+	lastSeen := uint64(0)
+	if req, ok := tx.Request().(sendRequest); ok {
+		lastSeen = req.GetLastSeenSeq()
+	}
+	if read := conversation.RecordOwnMessage(tx, me, lastSeen); read.Seq != 0 && current {
+		tx.SignalTo(markerAudience(tx, me), &pb.ReadMoved{UserId: me.UserId, Seq: read.Seq})
 	}
 	return nil
 }

@@ -40,6 +40,7 @@ func recount(v *entity.View, report func(sentence string)) {
 type logSummary struct {
 	ordinals []uint64            // ascending ordinals of the messages that can be unread
 	seqs     []uint64            // parallel to ordinals
+	authors  []string            // parallel to ordinals
 	own      map[string]uint64   // ordinal of the last message of each author
 	mentions map[uint32][]uint64 // ordinals of mentioning messages, by member number, or 0 for all members
 }
@@ -54,6 +55,7 @@ func readLog(v *entity.View) *logSummary {
 		}
 		log.ordinals = append(log.ordinals, e.Ordinal())
 		log.seqs = append(log.seqs, e.Seq)
+		log.authors = append(log.authors, e.By)
 		if row, found := conversation.Mentions.Get(v, pb.MentionsKey{Seq: e.Seq}); row.GetAll() {
 			log.mentions[0] = append(log.mentions[0], e.Ordinal())
 		} else if found {
@@ -66,22 +68,27 @@ func readLog(v *entity.View) *logSummary {
 	return log
 }
 
-// unread counts the messages after the last one that a member has read or written. It leaves
-// out messages from before they joined and those that they have deleted.
+// unread counts the messages after a member's read position. It leaves out their own messages, messages
+// from before they joined and those that they have deleted.
 func (l *logSummary) unread(v *entity.View, m *pb.Member) (unread, mentions uint32) {
-	after := max(marker(v, m.Number).GetOrdinal(), m.JoinedOrdinal, m.HiddenOrdinal)
-	if m.UserId != "" { // An empty ID would match messages without an author.
+	row := marker(v, m.Number)
+	after := max(row.GetOrdinal(), m.JoinedOrdinal, m.HiddenOrdinal)
+	if m.UserId != "" && row.GetBehind() == 0 { // An empty ID would match messages without an author.
 		after = max(after, l.own[m.UserId])
 	}
 	first, _ := slices.BinarySearch(l.ordinals, after+1)
-	count := len(l.ordinals) - first
 	hidden := map[uint64]bool{}
 	for key := range conversation.Hidden.Scan(v, pb.HiddenMessageByMember(m.Number)) {
 		if i, there := slices.BinarySearch(l.seqs, key.Seq); there && i >= first {
-			count--
 			hidden[l.ordinals[i]] = true
 		}
 	}
+	for i := first; row.GetBehind() != 0 && i < len(l.ordinals); i++ {
+		if l.authors[i] == m.UserId || l.authors[i] == "" && conversation.IsOwnUnsigned(v, m, l.ordinals[i]) {
+			hidden[l.ordinals[i]] = true
+		}
+	}
+	count := len(l.ordinals) - first - len(hidden)
 	of := 0
 	for _, ordinal := range slices.Concat(l.mentions[0], l.mentions[m.Number]) {
 		if ordinal > after && !hidden[ordinal] {

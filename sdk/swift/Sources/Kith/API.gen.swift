@@ -76,6 +76,10 @@ extension API {
         /// `group_too_large_for_receipts` beyond `max_readers_group` members, and with `read_receipts_expired`
         /// after `readers_window`.
         public static var readers: APIMethod<ReadersRequest, ReadersResponse> { APIMethod("Receipts.Readers") }
+        /// Receipts.ReadThrough returns how far the other members of a group have read, so that a client can show which of the
+        /// caller's messages have a reader. It counts the members that Readers would list. Groups do not broadcast read
+        /// markers, so call it again while a message on screen has no reader.
+        public static var readThrough: APIMethod<ReadThroughRequest, ReadThroughResponse> { APIMethod("Receipts.ReadThrough") }
         /// Receipts.SetSharing turns the caller's read receipts on or off. While they are off, the caller cannot see other
         /// users' receipts either. The change is applied to the caller's conversations asynchronously.
         public static var setSharing: APIMethod<SetSharingRequest, SetSharingResponse> { APIMethod("Receipts.SetSharing") }
@@ -313,8 +317,9 @@ extension API {
     /// protection and auto-delete timer. It is deleted with its root. In a channel, users who have blocked each other
     /// do not see each other's comments. Encrypted groups have no threads on the server.
     ///
-    /// The root's author, and users who reply or are mentioned, follow the thread automatically. A follower has an
-    /// unread count, and gets a notice (see Notices) and a push notification for the first unread reply.
+    /// The root's author, and users who reply or are mentioned, follow the thread automatically. A channel's admins
+    /// count as the authors of its unsigned posts. A follower has an unread count, and gets a notice (see Notices) and a
+    /// push notification for the first unread reply.
     public enum Threads {
         /// Threads.Open returns a message's thread, and creates it if necessary. It is idempotent. It fails with
         /// `thread_not_found` if the caller cannot read the message, or if the message cannot have a thread.
@@ -324,7 +329,8 @@ extension API {
         public static var list: APIMethod<ListThreadsRequest, ListThreadsResponse> { APIMethod("Threads.List") }
         /// Threads.SetFollowing follows, mutes or unfollows a thread. Unfollowing also marks it as read.
         public static var setFollowing: APIMethod<FollowThreadRequest, ThreadResponse> { APIMethod("Threads.SetFollowing") }
-        /// Threads.MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward.
+        /// Threads.MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. If a
+        /// follower can no longer read the thread, it still dismisses their notice, and returns no thread.
         public static var markRead: APIMethod<MarkThreadReadRequest, ThreadResponse> { APIMethod("Threads.MarkRead") }
     }
 
@@ -4679,14 +4685,17 @@ extension API {
         public var autoDeleteSeconds: Int
         /// As in SendRequest.
         public var silent: Bool
+        /// As in SendRequest. It is a seq of the destination.
+        public var lastSeenSeq: UInt64
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seqs: [UInt64] = [], toConversationId: UInt64 = 0, autoDeleteSeconds: Int = 0, silent: Bool = false) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seqs: [UInt64] = [], toConversationId: UInt64 = 0, autoDeleteSeconds: Int = 0, silent: Bool = false, lastSeenSeq: UInt64 = 0) {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seqs = seqs
             self.toConversationId = toConversationId
             self.autoDeleteSeconds = autoDeleteSeconds
             self.silent = silent
+            self.lastSeenSeq = lastSeenSeq
         }
 
         public init(from decoder: any Decoder) throws {
@@ -4697,6 +4706,7 @@ extension API {
             self.toConversationId = try json.decode("to_conversation_id", 0)
             self.autoDeleteSeconds = try json.decode("auto_delete_seconds", 0)
             self.silent = try json.decode("silent", false)
+            self.lastSeenSeq = try json.decode("last_seen_seq", 0)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -4707,6 +4717,7 @@ extension API {
             try json.encode("to_conversation_id", self.toConversationId, unless: 0)
             try json.encode("auto_delete_seconds", self.autoDeleteSeconds, unless: 0)
             try json.encode("silent", self.silent, unless: false)
+            try json.encode("last_seen_seq", self.lastSeenSeq, unless: 0)
         }
     }
 
@@ -6846,7 +6857,7 @@ extension API {
         public var archived: Bool
         /// Return pinned dialogs first, in pin order.
         public var pinnedFirst: Bool
-        /// Include unread totals for the whole list.
+        /// Include unread totals for the whole list. The main list's totals include message requests.
         public var totals: Bool
         /// Include the cards of the users that the page refers to.
         public var people: Bool
@@ -9359,6 +9370,54 @@ extension API {
         }
     }
 
+    public struct ReadThroughRequest: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        /// The seq of the caller's latest message.
+        public var seq: UInt64
+
+        public init(conversationId: UInt64 = 0, seq: UInt64 = 0) {
+            self.conversationId = conversationId
+            self.seq = seq
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.seq = try json.decode("seq", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("seq", self.seq, unless: 0)
+        }
+    }
+
+    public struct ReadThroughResponse: Codable, Equatable, Sendable {
+        /// Another member has read the messages up to this seq, which is at most the requested one.
+        public var seq: UInt64
+        /// Whether the caller gets no group receipts here: their own are off, the group has more than `max_readers_group`
+        /// members, or the conversation is not a group. In a direct conversation, use `peer_read` in DialogState.
+        public var unavailable: Bool
+
+        public init(seq: UInt64 = 0, unavailable: Bool = false) {
+            self.seq = seq
+            self.unavailable = unavailable
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.seq = try json.decode("seq", 0)
+            self.unavailable = try json.decode("unavailable", false)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("seq", self.seq, unless: 0)
+            try json.encode("unavailable", self.unavailable, unless: false)
+        }
+    }
+
     /// Readers is the audience of a post. Except for PUBLIC, a reader must also be a member of the tribe or
     /// follow the page. The audience is evaluated on every read, so a former friend loses access to
     /// friends-only posts.
@@ -10245,8 +10304,12 @@ extension API {
         @Indirect public var markup: ReplyMarkup?
         /// For an inline bot's result, the value from Inline.Prepare.
         @Indirect public var via: ViaBot?
+        /// The seq of the last message that the sender had seen when they wrote this one. Messages up to it are marked as
+        /// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
+        /// conversation marks all.
+        public var lastSeenSeq: UInt64
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", content: Content? = nil, reply: Reply? = nil, readers: Readers? = nil, autoDeleteSeconds: Int = 0, fileSource: FileSource? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, via: ViaBot? = nil) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", content: Content? = nil, reply: Reply? = nil, readers: Readers? = nil, autoDeleteSeconds: Int = 0, fileSource: FileSource? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, via: ViaBot? = nil, lastSeenSeq: UInt64 = 0) {
             self.conversationId = conversationId
             self.requestId = requestId
             self.content = content
@@ -10257,6 +10320,7 @@ extension API {
             self.silent = silent
             self.markup = markup
             self.via = via
+            self.lastSeenSeq = lastSeenSeq
         }
 
         public init(from decoder: any Decoder) throws {
@@ -10271,6 +10335,7 @@ extension API {
             self.silent = try json.decode("silent", false)
             self.markup = try json.decode("markup", nil)
             self.via = try json.decode("via", nil)
+            self.lastSeenSeq = try json.decode("last_seen_seq", 0)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -10285,6 +10350,7 @@ extension API {
             try json.encode("silent", self.silent, unless: false)
             try json.encode("markup", self.markup, unless: nil)
             try json.encode("via", self.via, unless: nil)
+            try json.encode("last_seen_seq", self.lastSeenSeq, unless: 0)
         }
     }
 
@@ -11345,7 +11411,8 @@ extension API {
 
     /// ThreadChanged is sent to the members of a group or channel when the number of a thread's replies may have
     /// changed, at most four times per second. It has no fields if some members cannot read the root. Refetch the
-    /// visible threads then, and after a reconnect.
+    /// visible threads then, and after a reconnect. A user's devices also receive it when the user reads a thread, or
+    /// changes whether they follow it.
     public struct ThreadChanged: Codable, Equatable, Sendable {
         /// The root's seq.
         public var seq: UInt64
@@ -11382,7 +11449,7 @@ extension API {
         public var seq: UInt64
         /// The number of replies, except deleted ones.
         public var replies: Int
-        /// Unix milliseconds. Zero if there has been no reply.
+        /// The time of the last remaining reply in Unix milliseconds, or 0 if there is none.
         public var lastReplyAt: Int64
         public var following: ThreadItemFollowing
         /// The number of unread replies. Zero unless the caller follows the thread.
@@ -12049,7 +12116,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "b4f69745859cfd17"
+    static let schemaVersion = "c0363dfbdcd49e52"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
@@ -12130,6 +12197,7 @@ extension API {
         case "Receipts.MarkRead": [.requestId]
         case "Receipts.MarkDelivered": [.requestId]
         case "Receipts.Readers": [.query]
+        case "Receipts.ReadThrough": [.query]
         case "Receipts.SetSharing": [.requestId]
         case "Receipts.Sharing": [.query]
         case "Dialogs.List": [.query]

@@ -470,6 +470,11 @@ public final class Api {
       return new Method<>("Receipts.Readers", ReadersRequest.getDefaultInstance(), ReadersResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
+    /** Receipts.ReadThrough returns how far the other members of a group have read, so that a client can show which of the caller's messages have a reader. It counts the members that Readers would list. Groups do not broadcast read markers, so call it again while a message on screen has no reader. */
+    public static Method<ReadThroughRequest, ReadThroughResponse> readThrough() {
+      return new Method<>("Receipts.ReadThrough", ReadThroughRequest.getDefaultInstance(), ReadThroughResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
     /** Receipts.SetSharing turns the caller's read receipts on or off. While they are off, the caller cannot see other users' receipts either. The change is applied to the caller's conversations asynchronously. */
     public static Method<SetSharingRequest, SetSharingResponse> setSharing() {
       return new Method<>("Receipts.SetSharing", SetSharingRequest.getDefaultInstance(), SetSharingResponse.getDefaultInstance(), 0, 1, 0);
@@ -1011,7 +1016,7 @@ public final class Api {
     }
   }
 
-  /** Threads manages the replies to a message in a group, and the comments on a channel's post. That message is the thread's root. Like the comments on a tribe's post, a thread is a separate conversation. Call Open to get its ID, and use that with Messages.Send, History, Edit, Revoke and Reactions.React. Subscribe to its channel to receive its events. <p>Current members can read a thread if they can read its root. A thread has its chat's rights, slow mode, content protection and auto-delete timer. It is deleted with its root. In a channel, users who have blocked each other do not see each other's comments. Encrypted groups have no threads on the server. <p>The root's author, and users who reply or are mentioned, follow the thread automatically. A follower has an unread count, and gets a notice (see Notices) and a push notification for the first unread reply. */
+  /** Threads manages the replies to a message in a group, and the comments on a channel's post. That message is the thread's root. Like the comments on a tribe's post, a thread is a separate conversation. Call Open to get its ID, and use that with Messages.Send, History, Edit, Revoke and Reactions.React. Subscribe to its channel to receive its events. <p>Current members can read a thread if they can read its root. A thread has its chat's rights, slow mode, content protection and auto-delete timer. It is deleted with its root. In a channel, users who have blocked each other do not see each other's comments. Encrypted groups have no threads on the server. <p>The root's author, and users who reply or are mentioned, follow the thread automatically. A channel's admins count as the authors of its unsigned posts. A follower has an unread count, and gets a notice (see Notices) and a push notification for the first unread reply. */
   public static final class Threads {
     private Threads() {}
 
@@ -1030,7 +1035,7 @@ public final class Api {
       return new Method<>("Threads.SetFollowing", FollowThreadRequest.getDefaultInstance(), ThreadResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Threads.MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. */
+    /** Threads.MarkRead marks a thread's replies as read, and its notice as seen. The marker never moves backward. If a follower can no longer read the thread, it still dismisses their notice, and returns no thread. */
     public static Method<MarkThreadReadRequest, ThreadResponse> markRead() {
       return new Method<>("Threads.MarkRead", MarkThreadReadRequest.getDefaultInstance(), ThreadResponse.getDefaultInstance(), 0, 2, 1);
     }
