@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"crypto/rand"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -253,7 +254,7 @@ func (t *Town) answer(ctx context.Context, c *chat, e *replyJob) error {
 		return nil
 	}
 	c.reply = nil
-	req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: pb.TextContent(e.text)}
+	req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: pb.TextContent(e.text), LastSeenSeq: math.MaxUint64}
 	if c.Chat != nil && c.Kind != "direct" {
 		req.Reply = &pb.Reply{Seq: e.seq}
 	}

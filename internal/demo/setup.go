@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -245,7 +246,7 @@ func (t *Town) sendComments(ctx context.Context, c *chat, line int) error {
 		if err != nil {
 			return err
 		}
-		req := &pb.SendRequest{ConversationId: thread, RequestId: rand.Text(), Content: pb.TextContent(l.Text)}
+		req := &pb.SendRequest{ConversationId: thread, RequestId: rand.Text(), Content: pb.TextContent(l.Text), LastSeenSeq: math.MaxUint64}
 		if err := t.call(ctx, l.By, "Messages.Send", req, &pb.SendResponse{}); err != nil {
 			return err
 		}

@@ -92,3 +92,20 @@ func TestCalls_SignalWritesNothing(t *testing.T) {
 		t.Errorf("Signal sends %d signals and writes %d rows (errors: %v, %v), want 1 and 0", len(out.Signals), len(out.Writes), err, out.Err)
 	}
 }
+
+func TestCalls_AnsweringACallBackResetsTheLimit(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	direct := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
+	do[*pb.AcceptDirectResponse](s, bob, "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: direct})
+	for range 10 {
+		s.callRings(ann, bob, direct)
+	}
+	s.joinCall(bob, direct)
+	answered := s.joinCall(ann, direct)
+	do[*pb.LeaveCallResponse](s, ann, "Calls.Leave", &pb.LeaveCallRequest{ConversationId: direct, CallId: answered})
+	if !s.callRings(ann, bob, direct) {
+		t.Error("a call after the call back does not ring")
+	}
+}

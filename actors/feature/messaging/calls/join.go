@@ -158,8 +158,20 @@ func (c call) admit(tx *entity.Tx, me *pb.Member) error {
 		c.AnsweredAt = tx.Now().UnixMilli()
 		c.RelayOnly = !bothAllowDirect(tx, me)
 		unanswered.Delete(tx, pb.UnansweredCallsKey{User: person(tx, c.Caller).Number})
+		forgiveUnanswered(tx, me, c)
 	}
 	return nil
+}
+
+// forgiveUnanswered resets the count of me's own unanswered calls in a direct conversation, because the peer has called
+// back.
+func forgiveUnanswered(tx *entity.Tx, me *pb.Member, c call) {
+	key := pb.UnansweredCallsKey{User: tx.Caller().Number}
+	if peer := conversation.Peer(tx, me); peer != nil && unanswered.Has(tx, key) {
+		unanswered.Delete(tx, key)
+		answered := &pb.CallRingingStopped{ConversationId: tx.Self().ID, CallId: c.Id, State: pb.CallParticipant_JOINED}
+		tx.Tell(tx.Person(peer.UserId).Ref(), &pb.StopRingingRequest{Stopped: answered})
+	}
 }
 
 // bothAllowDirect reports whether the users of a direct conversation may learn each other's IP address.

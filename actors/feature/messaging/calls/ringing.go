@@ -66,6 +66,9 @@ func countUnanswered(tx *entity.Tx) bool {
 }
 
 func stopRinging(tx *entity.Tx, req *pb.StopRingingRequest) (*pb.StopRingingResponse, error) {
+	if req.Stopped.GetState() == pb.CallParticipant_JOINED && tx.Caller().Ref() != tx.Self() { // Another user has answered this user's call.
+		unanswered.Delete(tx, pb.UnansweredCallsKey{User: tx.Caller().Number})
+	}
 	key := pb.IncomingCallKey{Conversation: req.Stopped.GetConversationId()}
 	if row, ok := incoming.Get(tx, key); ok && row.Call.CallId == req.Stopped.CallId {
 		if req.Stopped.State == pb.CallParticipant_JOINED {
