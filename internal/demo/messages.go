@@ -34,7 +34,6 @@ func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 		c.seqs[i], err = t.announce(ctx, c, l)
 	case len(l.Options) > 0:
 		poll := &pb.CreatePollRequest{ConversationId: c.id, RequestId: rand.Text(), Question: l.Text, Multiple: l.severalVotes(), Readers: l.readers()}
-		req.LastSeenSeq = math.MaxUint64 // Each author has read the script so far.
 		for _, o := range l.Options {
 			poll.Options = append(poll.Options, o.Text)
 		}
@@ -43,6 +42,7 @@ func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 		c.seqs[i] = made.Seq
 	default:
 		req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: t.contentOf(ctx, l), Readers: l.readers()}
+		req.LastSeenSeq = math.MaxUint64 // Each author has read the script so far.
 		if seq := c.lastOf(l.Reply, i); seq != 0 {
 			req.Reply = &pb.Reply{Seq: seq}
 		}
