@@ -68,12 +68,13 @@ var imports = map[string]string{
 
 	// A feature imports no other feature.
 	"actors/feature":  "actors/feature/ actors/entity",
-	"actors/feature/": kernel + "actors/conversation actors/user actors/trust actors/text actors/adselect actors/phonenumber geo",
+	"actors/feature/": kernel + "actors/conversation actors/user actors/trust actors/text actors/adselect actors/money actors/phonenumber geo",
 	"docs/example":    customServer + "docs/example",
 	"servers":         customServer + "servers",
 
 	// The choice of an ad must not depend on messages.
 	"actors/adselect": "",
+	"actors/money":    "",
 	// The encrypting client uses only the public API.
 	e2eeClient: kernel + "gateway/client gateway/wire",
 	// The host reaches the disk, and gateways reach the host, only through interfaces.
@@ -93,7 +94,7 @@ var pureMautrix = regexp.MustCompile(`^maunium.net/go/mautrix/(id|crypto/(goolm/
 // pure lists the layers whose results depend only on rows and calls.
 var pure = []string{
 	"geo", "storage/kv", "actors/adselect", "actors/policy", "actors/entity", "actors/conversation", "actors/user",
-	"actors/trust", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers",
+	"actors/trust", "actors/text", "actors/money", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers",
 }
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,

@@ -10,6 +10,7 @@ import (
 	"kith/actors/feature/automation/translations"
 	"kith/actors/feature/billing/payments"
 	"kith/actors/feature/billing/premium"
+	"kith/actors/feature/billing/refunds"
 	"kith/actors/feature/billing/sponsored"
 	"kith/actors/feature/chats/channels"
 	"kith/actors/feature/chats/dialogs"
@@ -141,6 +142,7 @@ var All = []entity.Feature{
 	rooms.Feature,
 	translations.Feature,
 	premium.Feature,
+	refunds.Feature,
 	apps.Feature,
 	sponsored.Feature,
 	diagnostics.Feature,

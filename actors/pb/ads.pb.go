@@ -29,7 +29,7 @@ const (
 	AdItem_IN_REVIEW          AdItem_Status = 2
 	AdItem_REJECTED           AdItem_Status = 3 // Call Edit to try again.
 	AdItem_RUNNING            AdItem_Status = 4
-	AdItem_STOPPED            AdItem_Status = 5 // The operator paused or deleted the campaign, or turned off its targeting.
+	AdItem_STOPPED            AdItem_Status = 5 // The operator paused it, the advertiser is suspended, or it has `ended` early.
 	AdItem_SPENT              AdItem_Status = 6
 	AdItem_EXPIRED            AdItem_Status = 7 // It was not paid within 30 days, or `ends_at` has passed.
 )
@@ -304,8 +304,17 @@ type AdItem struct {
 	Rejection       string `protobuf:"bytes,10,opt,name=rejection,proto3" json:"rejection,omitempty"`                                     // With REJECTED, the reviewer's explanation.
 	CheckoutOpen    bool   `protobuf:"varint,11,opt,name=checkout_open,json=checkoutOpen,proto3" json:"checkout_open,omitempty"`          // Whether Refresh may find a payment.
 	AcceptsAudience bool   `protobuf:"varint,12,opt,name=accepts_audience,json=acceptsAudience,proto3" json:"accepts_audience,omitempty"` // Whether AddAudience is allowed.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	Held            int64  `protobuf:"varint,13,opt,name=held,proto3" json:"held,omitempty"`                                              // The amount on hold on the card, which is not charged yet.
+	Charged         int64  `protobuf:"varint,14,opt,name=charged,proto3" json:"charged,omitempty"`                                        // Zero, or the whole budget.
+	Returned        int64  `protobuf:"varint,15,opt,name=returned,proto3" json:"returned,omitempty"`                                      // The part of the charge that has been refunded.
+	Returning       int64  `protobuf:"varint,16,opt,name=returning,proto3" json:"returning,omitempty"`                                    // The part of the charge whose refund is in progress.
+	Ended           bool   `protobuf:"varint,17,opt,name=ended,proto3" json:"ended,omitempty"`                                            // Whether the ad was charged, and will never run again.
+	// For a charged ad that has not ended, when it ends and the rest is refunded unless its status changes. In Unix
+	// milliseconds.
+	RefundAt      int64 `protobuf:"varint,18,opt,name=refund_at,json=refundAt,proto3" json:"refund_at,omitempty"`
+	HoldExpired   bool  `protobuf:"varint,19,opt,name=hold_expired,json=holdExpired,proto3" json:"hold_expired,omitempty"` // Whether the last hold expired before it was charged, so that Pay is needed again.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AdItem) Reset() {
@@ -422,6 +431,55 @@ func (x *AdItem) GetAcceptsAudience() bool {
 	return false
 }
 
+func (x *AdItem) GetHeld() int64 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
+func (x *AdItem) GetCharged() int64 {
+	if x != nil {
+		return x.Charged
+	}
+	return 0
+}
+
+func (x *AdItem) GetReturned() int64 {
+	if x != nil {
+		return x.Returned
+	}
+	return 0
+}
+
+func (x *AdItem) GetReturning() int64 {
+	if x != nil {
+		return x.Returning
+	}
+	return 0
+}
+
+func (x *AdItem) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *AdItem) GetRefundAt() int64 {
+	if x != nil {
+		return x.RefundAt
+	}
+	return 0
+}
+
+func (x *AdItem) GetHoldExpired() bool {
+	if x != nil {
+		return x.HoldExpired
+	}
+	return false
+}
+
 type ListAdsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -460,11 +518,12 @@ func (*ListAdsRequest) Descriptor() ([]byte, []int) {
 
 type ListAdsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Enabled       bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`     // Whether the caller can advertise. If not, only `items` is set.
+	Enabled       bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`     // Whether the caller can advertise. If not, only `items` and `deleted` are set.
 	Price         int64                  `protobuf:"varint,2,opt,name=price,proto3" json:"price,omitempty"`         // For 100 viewers, in the currency's minor units.
 	Currency      string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`    // An ISO 4217 code.
 	Targeting     bool                   `protobuf:"varint,4,opt,name=targeting,proto3" json:"targeting,omitempty"` // Whether ads can have countries and an audience.
 	Items         []*AdItem              `protobuf:"bytes,5,rep,name=items,proto3" json:"items,omitempty"`
+	Deleted       []*AdItem              `protobuf:"bytes,6,rep,name=deleted,proto3" json:"deleted,omitempty"` // The deleted ads whose refund is in progress. They have no text or link.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -530,6 +589,13 @@ func (x *ListAdsResponse) GetTargeting() bool {
 func (x *ListAdsResponse) GetItems() []*AdItem {
 	if x != nil {
 		return x.Items
+	}
+	return nil
+}
+
+func (x *ListAdsResponse) GetDeleted() []*AdItem {
+	if x != nil {
+		return x.Deleted
 	}
 	return nil
 }
@@ -1242,6 +1308,7 @@ func (x *PayableAdResponse) GetOrder() *AdOrder {
 type PendingAdPaymentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	Paid          bool                   `protobuf:"varint,2,opt,name=paid,proto3" json:"paid,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1281,6 +1348,13 @@ func (x *PendingAdPaymentsRequest) GetUser() uint64 {
 		return x.User
 	}
 	return 0
+}
+
+func (x *PendingAdPaymentsRequest) GetPaid() bool {
+	if x != nil {
+		return x.Paid
+	}
+	return false
 }
 
 type PendingAdPaymentsResponse struct {
@@ -1333,6 +1407,7 @@ type RecordAdPaymentRequest struct {
 	CampaignId    uint64                 `protobuf:"varint,2,opt,name=campaign_id,json=campaignId,proto3" json:"campaign_id,omitempty"`
 	CheckoutId    string                 `protobuf:"bytes,3,opt,name=checkout_id,json=checkoutId,proto3" json:"checkout_id,omitempty"`
 	Payment       AdOrder_Payment        `protobuf:"varint,4,opt,name=payment,proto3,enum=kith.v1.AdOrder_Payment" json:"payment,omitempty"` // Unspecified if the checkout was canceled.
+	Returned      int64                  `protobuf:"varint,5,opt,name=returned,proto3" json:"returned,omitempty"`                            // With PAID, the total of the refunds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1393,6 +1468,13 @@ func (x *RecordAdPaymentRequest) GetPayment() AdOrder_Payment {
 		return x.Payment
 	}
 	return AdOrder_PAYMENT_UNSPECIFIED
+}
+
+func (x *RecordAdPaymentRequest) GetReturned() int64 {
+	if x != nil {
+		return x.Returned
+	}
+	return 0
 }
 
 type RecordAdPaymentResponse struct {
@@ -1868,6 +1950,7 @@ type RecordAdDeliveryRequest struct {
 	CampaignId    uint64                 `protobuf:"varint,1,opt,name=campaign_id,json=campaignId,proto3" json:"campaign_id,omitempty"`
 	Viewers       uint32                 `protobuf:"varint,2,opt,name=viewers,proto3" json:"viewers,omitempty"`
 	Stopped       bool                   `protobuf:"varint,3,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	Deleted       bool                   `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1919,6 +2002,13 @@ func (x *RecordAdDeliveryRequest) GetViewers() uint32 {
 func (x *RecordAdDeliveryRequest) GetStopped() bool {
 	if x != nil {
 		return x.Stopped
+	}
+	return false
+}
+
+func (x *RecordAdDeliveryRequest) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
 	}
 	return false
 }
@@ -2061,6 +2151,12 @@ type AdOrder struct {
 	UploadedHashes uint32                 `protobuf:"varint,14,opt,name=uploaded_hashes,json=uploadedHashes,proto3" json:"uploaded_hashes,omitempty"`
 	AudienceSize   uint32                 `protobuf:"varint,15,opt,name=audience_size,json=audienceSize,proto3" json:"audience_size,omitempty"` // Never reported.
 	AudienceClosed bool                   `protobuf:"varint,16,opt,name=audience_closed,json=audienceClosed,proto3" json:"audience_closed,omitempty"`
+	HoldExpired    bool                   `protobuf:"varint,17,opt,name=hold_expired,json=holdExpired,proto3" json:"hold_expired,omitempty"`
+	Returned       int64                  `protobuf:"zigzag64,18,opt,name=returned,proto3" json:"returned,omitempty"`                  // In the currency's minor units.
+	Ended          bool                   `protobuf:"varint,19,opt,name=ended,proto3" json:"ended,omitempty"`                          // The order is paid and will never run again, so `viewers` is final.
+	Deleted        bool                   `protobuf:"varint,20,opt,name=deleted,proto3" json:"deleted,omitempty"`                      // The advertiser deleted it. The row remains until its refund is done.
+	IdleSince      int64                  `protobuf:"varint,21,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"` // Since when a paid ad has not been running, in Unix milliseconds.
+	Suspended      bool                   `protobuf:"varint,22,opt,name=suspended,proto3" json:"suspended,omitempty"`                  // Whether the advertiser was suspended when the order last changed.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2207,6 +2303,48 @@ func (x *AdOrder) GetAudienceClosed() bool {
 	return false
 }
 
+func (x *AdOrder) GetHoldExpired() bool {
+	if x != nil {
+		return x.HoldExpired
+	}
+	return false
+}
+
+func (x *AdOrder) GetReturned() int64 {
+	if x != nil {
+		return x.Returned
+	}
+	return 0
+}
+
+func (x *AdOrder) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *AdOrder) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *AdOrder) GetIdleSince() int64 {
+	if x != nil {
+		return x.IdleSince
+	}
+	return 0
+}
+
+func (x *AdOrder) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
+}
+
 var File_actors_feature_billing_sponsored_ads_proto protoreflect.FileDescriptor
 
 const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
@@ -2221,7 +2359,7 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\x06topics\x18\x04 \x03(\x0e2\x1b.kith.v1.ChannelTopic.TopicR\x06topics\x12\"\n" +
 	"\tlanguages\x18\x05 \x03(\tB\x04\xb8\xb5\x18\x04R\tlanguages\x12\"\n" +
 	"\tcountries\x18\x06 \x03(\tB\x04\xb8\xb5\x18\x04R\tcountries\x12#\n" +
-	"\raudience_only\x18\a \x01(\bR\faudienceOnly\"\xfe\x03\n" +
+	"\raudience_only\x18\a \x01(\bR\faudienceOnly\"\xbc\x05\n" +
 	"\x06AdItem\x12\x1f\n" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId\x12\x1b\n" +
@@ -2237,7 +2375,14 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\trejection\x18\n" +
 	" \x01(\tR\trejection\x12#\n" +
 	"\rcheckout_open\x18\v \x01(\bR\fcheckoutOpen\x12)\n" +
-	"\x10accepts_audience\x18\f \x01(\bR\x0facceptsAudience\"z\n" +
+	"\x10accepts_audience\x18\f \x01(\bR\x0facceptsAudience\x12\x12\n" +
+	"\x04held\x18\r \x01(\x03R\x04held\x12\x18\n" +
+	"\acharged\x18\x0e \x01(\x03R\acharged\x12\x1a\n" +
+	"\breturned\x18\x0f \x01(\x03R\breturned\x12\x1c\n" +
+	"\treturning\x18\x10 \x01(\x03R\treturning\x12\x14\n" +
+	"\x05ended\x18\x11 \x01(\bR\x05ended\x12\x1b\n" +
+	"\trefund_at\x18\x12 \x01(\x03R\brefundAt\x12!\n" +
+	"\fhold_expired\x18\x13 \x01(\bR\vholdExpired\"z\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05DRAFT\x10\x01\x12\r\n" +
@@ -2247,13 +2392,14 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\aSTOPPED\x10\x05\x12\t\n" +
 	"\x05SPENT\x10\x06\x12\v\n" +
 	"\aEXPIRED\x10\a\"\x10\n" +
-	"\x0eListAdsRequest\"\xa2\x01\n" +
+	"\x0eListAdsRequest\"\xcd\x01\n" +
 	"\x0fListAdsResponse\x12\x18\n" +
 	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x14\n" +
 	"\x05price\x18\x02 \x01(\x03R\x05price\x12\x1a\n" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x1c\n" +
 	"\ttargeting\x18\x04 \x01(\bR\ttargeting\x12%\n" +
-	"\x05items\x18\x05 \x03(\v2\x0f.kith.v1.AdItemR\x05items\"n\n" +
+	"\x05items\x18\x05 \x03(\v2\x0f.kith.v1.AdItemR\x05items\x12)\n" +
+	"\adeleted\x18\x06 \x03(\v2\x0f.kith.v1.AdItemR\adeleted\"n\n" +
 	"\x0fCreateAdRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1b\n" +
@@ -2296,18 +2442,20 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId\";\n" +
 	"\x11PayableAdResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.kith.v1.AdOrderR\x05order\".\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.kith.v1.AdOrderR\x05order\"B\n" +
 	"\x18PendingAdPaymentsRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"E\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x12\n" +
+	"\x04paid\x18\x02 \x01(\bR\x04paid\"E\n" +
 	"\x19PendingAdPaymentsResponse\x12(\n" +
-	"\x06orders\x18\x01 \x03(\v2\x10.kith.v1.AdOrderR\x06orders\"\xa2\x01\n" +
+	"\x06orders\x18\x01 \x03(\v2\x10.kith.v1.AdOrderR\x06orders\"\xbe\x01\n" +
 	"\x16RecordAdPaymentRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x1f\n" +
 	"\vcampaign_id\x18\x02 \x01(\x04R\n" +
 	"campaignId\x12\x1f\n" +
 	"\vcheckout_id\x18\x03 \x01(\tR\n" +
 	"checkoutId\x122\n" +
-	"\apayment\x18\x04 \x01(\x0e2\x18.kith.v1.AdOrder.PaymentR\apayment\"1\n" +
+	"\apayment\x18\x04 \x01(\x0e2\x18.kith.v1.AdOrder.PaymentR\apayment\x12\x1a\n" +
+	"\breturned\x18\x05 \x01(\x03R\breturned\"1\n" +
 	"\x17RecordAdPaymentResponse\x12\x16\n" +
 	"\x06stored\x18\x01 \x01(\bR\x06stored\"\x17\n" +
 	"\x15PollAdPaymentsRequest\"\x18\n" +
@@ -2330,17 +2478,18 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\acase_id\x18\x02 \x01(\x04R\x06caseId\x12\x1a\n" +
 	"\bapproved\x18\x03 \x01(\bR\bapproved\x12\x1c\n" +
 	"\tstatement\x18\x04 \x01(\tR\tstatement\"\x18\n" +
-	"\x16RecordAdReviewResponse\"n\n" +
+	"\x16RecordAdReviewResponse\"\x88\x01\n" +
 	"\x17RecordAdDeliveryRequest\x12\x1f\n" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId\x12\x18\n" +
 	"\aviewers\x18\x02 \x01(\rR\aviewers\x12\x18\n" +
-	"\astopped\x18\x03 \x01(\bR\astopped\"\x1a\n" +
+	"\astopped\x18\x03 \x01(\bR\astopped\x12\x18\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\"\x1a\n" +
 	"\x18RecordAdDeliveryResponse\"9\n" +
 	"\tAdChanged\x12\x1f\n" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId:\v\x92\xb5\x18\a\b\xe8\t\x10\x02\x18\x01\"\x1b\n" +
-	"\fAdPaymentDue:\v\x92\xb5\x18\a\b\xe9\t\x10\x02\x18\x01\"\x96\x06\n" +
+	"\fAdPaymentDue:\v\x92\xb5\x18\a\b\xe9\t\x10\x02\x18\x01\"\xc2\a\n" +
 	"\aAdOrder\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1b\n" +
 	"\x02ad\x18\x02 \x01(\v2\v.kith.v1.AdR\x02ad\x12\x1d\n" +
@@ -2361,7 +2510,14 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\trejection\x18\r \x01(\tR\trejection\x12-\n" +
 	"\x0fuploaded_hashes\x18\x0e \x01(\rB\x04\xb0\xb5\x18\x01R\x0euploadedHashes\x12)\n" +
 	"\raudience_size\x18\x0f \x01(\rB\x04\xb0\xb5\x18\x01R\faudienceSize\x12'\n" +
-	"\x0faudience_closed\x18\x10 \x01(\bR\x0eaudienceClosed\"S\n" +
+	"\x0faudience_closed\x18\x10 \x01(\bR\x0eaudienceClosed\x12!\n" +
+	"\fhold_expired\x18\x11 \x01(\bR\vholdExpired\x12\x1a\n" +
+	"\breturned\x18\x12 \x01(\x12R\breturned\x12\x14\n" +
+	"\x05ended\x18\x13 \x01(\bR\x05ended\x12\x18\n" +
+	"\adeleted\x18\x14 \x01(\bR\adeleted\x12\x1d\n" +
+	"\n" +
+	"idle_since\x18\x15 \x01(\x03R\tidleSince\x12\x1c\n" +
+	"\tsuspended\x18\x16 \x01(\bR\tsuspended\"S\n" +
 	"\aPayment\x12\x17\n" +
 	"\x13PAYMENT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11AWAITING_CHECKOUT\x10\x01\x12\x0e\n" +
@@ -2395,7 +2551,7 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"OpenReview\x12\x1c.kith.v1.OpenAdReviewRequest\x1a\x1d.kith.v1.OpenAdReviewResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12]\n" +
 	"\fCancelReview\x12\x1e.kith.v1.CancelAdReviewRequest\x1a\x1f.kith.v1.CancelAdReviewResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12]\n" +
 	"\fRecordReview\x12\x1e.kith.v1.RecordAdReviewRequest\x1a\x1f.kith.v1.RecordAdReviewResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
-	"\x0eRecordDelivery\x12 .kith.v1.RecordAdDeliveryRequest\x1a!.kith.v1.RecordAdDeliveryResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xc3\f\xaa\xb6\x18\xb4\x01\n" +
+	"\x0eRecordDelivery\x12 .kith.v1.RecordAdDeliveryRequest\x1a!.kith.v1.RecordAdDeliveryResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xc8\r\xaa\xb6\x18\xb4\x01\n" +
 	"!to review, bill and show your ads\x1acчтобы проверять, оплачивать и показывать вашу рекламу\"*用于审核、结算和展示你的广告\xaa\xb6\x184\n" +
 	"\vadvertising\x1a\x17ваша реклама\"\f你的广告\xaa\xb6\x18(\n" +
 	"\x02ad\x1a\x14объявление\"\f广告内容\xaa\xb6\x18=\n" +
@@ -2408,7 +2564,9 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\x06budget\x1a\fбюджет\"\x06预算\xaa\xb6\x18*\n" +
 	"\tcountries\x1a\fстраны\"\x0f国家或地区\xaa\xb6\x18(\n" +
 	"\acountry\x1a\fстрана\"\x0f国家或地区\xaa\xb6\x18S\n" +
-	"\x12excluded countries\x1a#исключённые страны\"\x18排除的国家或地区\xaa\xb6\x18\x1f\n" +
+	"\x12excluded countries\x1a#исключённые страны\"\x18排除的国家或地区\xaa\xb6\x18R\n" +
+	"\fhold expired\x1a.блокировка суммы истекла\"\x12预授权已过期\xaa\xb6\x18+\n" +
+	"\breturned\x1a\x14возвращено\"\t已退还\xaa\xb6\x18\x1f\n" +
 	"\tlanguages\x1a\n" +
 	"языки\"\x06语言\xaa\xb6\x18E\n" +
 	"\vmax viewers\x1a\x1fоплаченный охват\"\x15购买的浏览人数\xaa\xb6\x18\x1f\n" +
@@ -2499,54 +2657,55 @@ var file_actors_feature_billing_sponsored_ads_proto_depIdxs = []int32{
 	3,  // 1: kith.v1.AdItem.ad:type_name -> kith.v1.Ad
 	0,  // 2: kith.v1.AdItem.status:type_name -> kith.v1.AdItem.Status
 	4,  // 3: kith.v1.ListAdsResponse.items:type_name -> kith.v1.AdItem
-	3,  // 4: kith.v1.CreateAdRequest.ad:type_name -> kith.v1.Ad
-	3,  // 5: kith.v1.EditAdRequest.ad:type_name -> kith.v1.Ad
-	41, // 6: kith.v1.PayableAdResponse.order:type_name -> kith.v1.AdOrder
-	41, // 7: kith.v1.PendingAdPaymentsResponse.orders:type_name -> kith.v1.AdOrder
-	1,  // 8: kith.v1.RecordAdPaymentRequest.payment:type_name -> kith.v1.AdOrder.Payment
-	3,  // 9: kith.v1.OpenAdReviewRequest.ad:type_name -> kith.v1.Ad
-	3,  // 10: kith.v1.AdOrder.ad:type_name -> kith.v1.Ad
-	1,  // 11: kith.v1.AdOrder.payment:type_name -> kith.v1.AdOrder.Payment
-	2,  // 12: kith.v1.AdOrder.review:type_name -> kith.v1.AdOrder.Review
-	5,  // 13: kith.v1.Ads.List:input_type -> kith.v1.ListAdsRequest
-	7,  // 14: kith.v1.Ads.Create:input_type -> kith.v1.CreateAdRequest
-	9,  // 15: kith.v1.Ads.Edit:input_type -> kith.v1.EditAdRequest
-	11, // 16: kith.v1.Ads.AddAudience:input_type -> kith.v1.AddAdAudienceRequest
-	13, // 17: kith.v1.Ads.Delete:input_type -> kith.v1.DeleteAdRequest
-	15, // 18: kith.v1.Ads.Pay:input_type -> kith.v1.PayAdRequest
-	17, // 19: kith.v1.Ads.Refresh:input_type -> kith.v1.RefreshAdsRequest
-	19, // 20: kith.v1.Ads.CloseAudience:input_type -> kith.v1.CloseAdAudienceRequest
-	21, // 21: kith.v1.Ads.Payable:input_type -> kith.v1.PayableAdRequest
-	23, // 22: kith.v1.Ads.PendingPayments:input_type -> kith.v1.PendingAdPaymentsRequest
-	25, // 23: kith.v1.Ads.RecordPayment:input_type -> kith.v1.RecordAdPaymentRequest
-	27, // 24: kith.v1.Ads.Poll:input_type -> kith.v1.PollAdPaymentsRequest
-	29, // 25: kith.v1.Ads.CountMatch:input_type -> kith.v1.CountAdMatchRequest
-	31, // 26: kith.v1.Ads.OpenReview:input_type -> kith.v1.OpenAdReviewRequest
-	33, // 27: kith.v1.Ads.CancelReview:input_type -> kith.v1.CancelAdReviewRequest
-	35, // 28: kith.v1.Ads.RecordReview:input_type -> kith.v1.RecordAdReviewRequest
-	37, // 29: kith.v1.Ads.RecordDelivery:input_type -> kith.v1.RecordAdDeliveryRequest
-	6,  // 30: kith.v1.Ads.List:output_type -> kith.v1.ListAdsResponse
-	8,  // 31: kith.v1.Ads.Create:output_type -> kith.v1.CreateAdResponse
-	10, // 32: kith.v1.Ads.Edit:output_type -> kith.v1.EditAdResponse
-	12, // 33: kith.v1.Ads.AddAudience:output_type -> kith.v1.AddAdAudienceResponse
-	14, // 34: kith.v1.Ads.Delete:output_type -> kith.v1.DeleteAdResponse
-	16, // 35: kith.v1.Ads.Pay:output_type -> kith.v1.PayAdResponse
-	18, // 36: kith.v1.Ads.Refresh:output_type -> kith.v1.RefreshAdsResponse
-	20, // 37: kith.v1.Ads.CloseAudience:output_type -> kith.v1.CloseAdAudienceResponse
-	22, // 38: kith.v1.Ads.Payable:output_type -> kith.v1.PayableAdResponse
-	24, // 39: kith.v1.Ads.PendingPayments:output_type -> kith.v1.PendingAdPaymentsResponse
-	26, // 40: kith.v1.Ads.RecordPayment:output_type -> kith.v1.RecordAdPaymentResponse
-	28, // 41: kith.v1.Ads.Poll:output_type -> kith.v1.PollAdPaymentsResponse
-	30, // 42: kith.v1.Ads.CountMatch:output_type -> kith.v1.CountAdMatchResponse
-	32, // 43: kith.v1.Ads.OpenReview:output_type -> kith.v1.OpenAdReviewResponse
-	34, // 44: kith.v1.Ads.CancelReview:output_type -> kith.v1.CancelAdReviewResponse
-	36, // 45: kith.v1.Ads.RecordReview:output_type -> kith.v1.RecordAdReviewResponse
-	38, // 46: kith.v1.Ads.RecordDelivery:output_type -> kith.v1.RecordAdDeliveryResponse
-	30, // [30:47] is the sub-list for method output_type
-	13, // [13:30] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	4,  // 4: kith.v1.ListAdsResponse.deleted:type_name -> kith.v1.AdItem
+	3,  // 5: kith.v1.CreateAdRequest.ad:type_name -> kith.v1.Ad
+	3,  // 6: kith.v1.EditAdRequest.ad:type_name -> kith.v1.Ad
+	41, // 7: kith.v1.PayableAdResponse.order:type_name -> kith.v1.AdOrder
+	41, // 8: kith.v1.PendingAdPaymentsResponse.orders:type_name -> kith.v1.AdOrder
+	1,  // 9: kith.v1.RecordAdPaymentRequest.payment:type_name -> kith.v1.AdOrder.Payment
+	3,  // 10: kith.v1.OpenAdReviewRequest.ad:type_name -> kith.v1.Ad
+	3,  // 11: kith.v1.AdOrder.ad:type_name -> kith.v1.Ad
+	1,  // 12: kith.v1.AdOrder.payment:type_name -> kith.v1.AdOrder.Payment
+	2,  // 13: kith.v1.AdOrder.review:type_name -> kith.v1.AdOrder.Review
+	5,  // 14: kith.v1.Ads.List:input_type -> kith.v1.ListAdsRequest
+	7,  // 15: kith.v1.Ads.Create:input_type -> kith.v1.CreateAdRequest
+	9,  // 16: kith.v1.Ads.Edit:input_type -> kith.v1.EditAdRequest
+	11, // 17: kith.v1.Ads.AddAudience:input_type -> kith.v1.AddAdAudienceRequest
+	13, // 18: kith.v1.Ads.Delete:input_type -> kith.v1.DeleteAdRequest
+	15, // 19: kith.v1.Ads.Pay:input_type -> kith.v1.PayAdRequest
+	17, // 20: kith.v1.Ads.Refresh:input_type -> kith.v1.RefreshAdsRequest
+	19, // 21: kith.v1.Ads.CloseAudience:input_type -> kith.v1.CloseAdAudienceRequest
+	21, // 22: kith.v1.Ads.Payable:input_type -> kith.v1.PayableAdRequest
+	23, // 23: kith.v1.Ads.PendingPayments:input_type -> kith.v1.PendingAdPaymentsRequest
+	25, // 24: kith.v1.Ads.RecordPayment:input_type -> kith.v1.RecordAdPaymentRequest
+	27, // 25: kith.v1.Ads.Poll:input_type -> kith.v1.PollAdPaymentsRequest
+	29, // 26: kith.v1.Ads.CountMatch:input_type -> kith.v1.CountAdMatchRequest
+	31, // 27: kith.v1.Ads.OpenReview:input_type -> kith.v1.OpenAdReviewRequest
+	33, // 28: kith.v1.Ads.CancelReview:input_type -> kith.v1.CancelAdReviewRequest
+	35, // 29: kith.v1.Ads.RecordReview:input_type -> kith.v1.RecordAdReviewRequest
+	37, // 30: kith.v1.Ads.RecordDelivery:input_type -> kith.v1.RecordAdDeliveryRequest
+	6,  // 31: kith.v1.Ads.List:output_type -> kith.v1.ListAdsResponse
+	8,  // 32: kith.v1.Ads.Create:output_type -> kith.v1.CreateAdResponse
+	10, // 33: kith.v1.Ads.Edit:output_type -> kith.v1.EditAdResponse
+	12, // 34: kith.v1.Ads.AddAudience:output_type -> kith.v1.AddAdAudienceResponse
+	14, // 35: kith.v1.Ads.Delete:output_type -> kith.v1.DeleteAdResponse
+	16, // 36: kith.v1.Ads.Pay:output_type -> kith.v1.PayAdResponse
+	18, // 37: kith.v1.Ads.Refresh:output_type -> kith.v1.RefreshAdsResponse
+	20, // 38: kith.v1.Ads.CloseAudience:output_type -> kith.v1.CloseAdAudienceResponse
+	22, // 39: kith.v1.Ads.Payable:output_type -> kith.v1.PayableAdResponse
+	24, // 40: kith.v1.Ads.PendingPayments:output_type -> kith.v1.PendingAdPaymentsResponse
+	26, // 41: kith.v1.Ads.RecordPayment:output_type -> kith.v1.RecordAdPaymentResponse
+	28, // 42: kith.v1.Ads.Poll:output_type -> kith.v1.PollAdPaymentsResponse
+	30, // 43: kith.v1.Ads.CountMatch:output_type -> kith.v1.CountAdMatchResponse
+	32, // 44: kith.v1.Ads.OpenReview:output_type -> kith.v1.OpenAdReviewResponse
+	34, // 45: kith.v1.Ads.CancelReview:output_type -> kith.v1.CancelAdReviewResponse
+	36, // 46: kith.v1.Ads.RecordReview:output_type -> kith.v1.RecordAdReviewResponse
+	38, // 47: kith.v1.Ads.RecordDelivery:output_type -> kith.v1.RecordAdDeliveryResponse
+	31, // [31:48] is the sub-list for method output_type
+	14, // [14:31] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_billing_sponsored_ads_proto_init() }

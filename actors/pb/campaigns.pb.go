@@ -33,6 +33,7 @@ const (
 	CampaignItem_DISABLED           CampaignItem_Status = 6 // The policy no longer allows it.
 	CampaignItem_IN_REVIEW          CampaignItem_Status = 7 // Its advertiser edited it.
 	CampaignItem_SPENT              CampaignItem_Status = 8
+	CampaignItem_BUYER_SUSPENDED    CampaignItem_Status = 9 // It resumes when the suspension ends.
 )
 
 // Enum value maps for CampaignItem_Status.
@@ -47,6 +48,7 @@ var (
 		6: "DISABLED",
 		7: "IN_REVIEW",
 		8: "SPENT",
+		9: "BUYER_SUSPENDED",
 	}
 	CampaignItem_Status_value = map[string]int32{
 		"STATUS_UNSPECIFIED": 0,
@@ -58,6 +60,7 @@ var (
 		"DISABLED":           6,
 		"IN_REVIEW":          7,
 		"SPENT":              8,
+		"BUYER_SUSPENDED":    9,
 	}
 )
 
@@ -228,6 +231,10 @@ type CampaignItem struct {
 	Campaign      *Campaign              `protobuf:"bytes,2,opt,name=campaign,proto3" json:"campaign,omitempty"`
 	Status        CampaignItem_Status    `protobuf:"varint,3,opt,name=status,proto3,enum=kith.v1.CampaignItem_Status" json:"status,omitempty"`
 	Prepaid       bool                   `protobuf:"varint,4,opt,name=prepaid,proto3" json:"prepaid,omitempty"` // Whether a user bought it.
+	BuyerId       string                 `protobuf:"bytes,5,opt,name=buyer_id,json=buyerId,proto3" json:"buyer_id,omitempty"`
+	Budget        int64                  `protobuf:"varint,6,opt,name=budget,proto3" json:"budget,omitempty"` // In the currency's minor units.
+	Spent         int64                  `protobuf:"varint,7,opt,name=spent,proto3" json:"spent,omitempty"`
+	Currency      string                 `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -288,6 +295,34 @@ func (x *CampaignItem) GetPrepaid() bool {
 		return x.Prepaid
 	}
 	return false
+}
+
+func (x *CampaignItem) GetBuyerId() string {
+	if x != nil {
+		return x.BuyerId
+	}
+	return ""
+}
+
+func (x *CampaignItem) GetBudget() int64 {
+	if x != nil {
+		return x.Budget
+	}
+	return 0
+}
+
+func (x *CampaignItem) GetSpent() int64 {
+	if x != nil {
+		return x.Spent
+	}
+	return 0
+}
+
+func (x *CampaignItem) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
 }
 
 type CreateCampaignRequest struct {
@@ -379,13 +414,14 @@ func (x *CreateCampaignResponse) GetId() uint64 {
 }
 
 type PublishCampaignRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Campaign      *Campaign              `protobuf:"bytes,2,opt,name=campaign,proto3" json:"campaign,omitempty"`
-	InReview      bool                   `protobuf:"varint,3,opt,name=in_review,json=inReview,proto3" json:"in_review,omitempty"`
-	Prepayment    *Prepayment            `protobuf:"bytes,4,opt,name=prepayment,proto3" json:"prepayment,omitempty"` // Set only in the first request, so that an edit cannot restore a deleted campaign.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Campaign       *Campaign              `protobuf:"bytes,2,opt,name=campaign,proto3" json:"campaign,omitempty"`
+	InReview       bool                   `protobuf:"varint,3,opt,name=in_review,json=inReview,proto3" json:"in_review,omitempty"`
+	Prepayment     *Prepayment            `protobuf:"bytes,4,opt,name=prepayment,proto3" json:"prepayment,omitempty"` // Set only in the first request, so that an edit cannot restore a deleted campaign.
+	BuyerSuspended bool                   `protobuf:"varint,5,opt,name=buyer_suspended,json=buyerSuspended,proto3" json:"buyer_suspended,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PublishCampaignRequest) Reset() {
@@ -444,6 +480,13 @@ func (x *PublishCampaignRequest) GetPrepayment() *Prepayment {
 		return x.Prepayment
 	}
 	return nil
+}
+
+func (x *PublishCampaignRequest) GetBuyerSuspended() bool {
+	if x != nil {
+		return x.BuyerSuspended
+	}
+	return false
 }
 
 type PublishCampaignResponse struct {
@@ -1210,21 +1253,340 @@ func (*JoinAudienceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{21}
 }
 
-// A StoredCampaign is a campaign and its mutable state.
-type StoredCampaign struct {
+type AddAudienceMatchesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Campaign      *Campaign              `protobuf:"bytes,1,opt,name=campaign,proto3" json:"campaign,omitempty"`
-	Paused        bool                   `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
-	AudienceSize  uint32                 `protobuf:"varint,3,opt,name=audience_size,json=audienceSize,proto3" json:"audience_size,omitempty"` // Never reported.
-	Prepayment    *Prepayment            `protobuf:"bytes,4,opt,name=prepayment,proto3" json:"prepayment,omitempty"`
-	InReview      bool                   `protobuf:"varint,5,opt,name=in_review,json=inReview,proto3" json:"in_review,omitempty"`
+	List          uint64                 `protobuf:"varint,1,opt,name=list,proto3" json:"list,omitempty"`
+	Users         []uint64               `protobuf:"varint,2,rep,packed,name=users,proto3" json:"users,omitempty"`
+	Join          *JoinAudienceRequest   `protobuf:"bytes,3,opt,name=join,proto3" json:"join,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *AddAudienceMatchesRequest) Reset() {
+	*x = AddAudienceMatchesRequest{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddAudienceMatchesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddAudienceMatchesRequest) ProtoMessage() {}
+
+func (x *AddAudienceMatchesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddAudienceMatchesRequest.ProtoReflect.Descriptor instead.
+func (*AddAudienceMatchesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *AddAudienceMatchesRequest) GetList() uint64 {
+	if x != nil {
+		return x.List
+	}
+	return 0
+}
+
+func (x *AddAudienceMatchesRequest) GetUsers() []uint64 {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *AddAudienceMatchesRequest) GetJoin() *JoinAudienceRequest {
+	if x != nil {
+		return x.Join
+	}
+	return nil
+}
+
+type AddAudienceMatchesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddAudienceMatchesResponse) Reset() {
+	*x = AddAudienceMatchesResponse{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddAudienceMatchesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddAudienceMatchesResponse) ProtoMessage() {}
+
+func (x *AddAudienceMatchesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddAudienceMatchesResponse.ProtoReflect.Descriptor instead.
+func (*AddAudienceMatchesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{23}
+}
+
+type DeleteAudienceMatchesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	List          uint64                 `protobuf:"varint,1,opt,name=list,proto3" json:"list,omitempty"`
+	CampaignId    uint64                 `protobuf:"varint,2,opt,name=campaign_id,json=campaignId,proto3" json:"campaign_id,omitempty"`
+	User          uint64                 `protobuf:"varint,3,opt,name=user,proto3" json:"user,omitempty"`                            // An erased user, or 0 for all users.
+	NotBefore     int64                  `protobuf:"varint,4,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // For the timer, the campaign's end in Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteAudienceMatchesRequest) Reset() {
+	*x = DeleteAudienceMatchesRequest{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteAudienceMatchesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteAudienceMatchesRequest) ProtoMessage() {}
+
+func (x *DeleteAudienceMatchesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteAudienceMatchesRequest.ProtoReflect.Descriptor instead.
+func (*DeleteAudienceMatchesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *DeleteAudienceMatchesRequest) GetList() uint64 {
+	if x != nil {
+		return x.List
+	}
+	return 0
+}
+
+func (x *DeleteAudienceMatchesRequest) GetCampaignId() uint64 {
+	if x != nil {
+		return x.CampaignId
+	}
+	return 0
+}
+
+func (x *DeleteAudienceMatchesRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *DeleteAudienceMatchesRequest) GetNotBefore() int64 {
+	if x != nil {
+		return x.NotBefore
+	}
+	return 0
+}
+
+type DeleteAudienceMatchesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteAudienceMatchesResponse) Reset() {
+	*x = DeleteAudienceMatchesResponse{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteAudienceMatchesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteAudienceMatchesResponse) ProtoMessage() {}
+
+func (x *DeleteAudienceMatchesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteAudienceMatchesResponse.ProtoReflect.Descriptor instead.
+func (*DeleteAudienceMatchesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{25}
+}
+
+type LeaveAudienceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CampaignId    uint64                 `protobuf:"varint,1,opt,name=campaign_id,json=campaignId,proto3" json:"campaign_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaveAudienceRequest) Reset() {
+	*x = LeaveAudienceRequest{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaveAudienceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaveAudienceRequest) ProtoMessage() {}
+
+func (x *LeaveAudienceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaveAudienceRequest.ProtoReflect.Descriptor instead.
+func (*LeaveAudienceRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *LeaveAudienceRequest) GetCampaignId() uint64 {
+	if x != nil {
+		return x.CampaignId
+	}
+	return 0
+}
+
+type LeaveAudienceResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaveAudienceResponse) Reset() {
+	*x = LeaveAudienceResponse{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaveAudienceResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaveAudienceResponse) ProtoMessage() {}
+
+func (x *LeaveAudienceResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaveAudienceResponse.ProtoReflect.Descriptor instead.
+func (*LeaveAudienceResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{27}
+}
+
+// An AudienceMatch names a user in a campaign's audience, so that their record of it can be deleted with the
+// campaign. Each campaign has an entity for these rows, which no query reads.
+type AudienceMatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AudienceMatch) Reset() {
+	*x = AudienceMatch{}
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AudienceMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AudienceMatch) ProtoMessage() {}
+
+func (x *AudienceMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AudienceMatch.ProtoReflect.Descriptor instead.
+func (*AudienceMatch) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{28}
+}
+
+// A StoredCampaign is a campaign and its mutable state.
+type StoredCampaign struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Campaign       *Campaign              `protobuf:"bytes,1,opt,name=campaign,proto3" json:"campaign,omitempty"`
+	Paused         bool                   `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
+	AudienceSize   uint32                 `protobuf:"varint,3,opt,name=audience_size,json=audienceSize,proto3" json:"audience_size,omitempty"` // Never reported.
+	Prepayment     *Prepayment            `protobuf:"bytes,4,opt,name=prepayment,proto3" json:"prepayment,omitempty"`
+	InReview       bool                   `protobuf:"varint,5,opt,name=in_review,json=inReview,proto3" json:"in_review,omitempty"`
+	BuyerSuspended bool                   `protobuf:"varint,6,opt,name=buyer_suspended,json=buyerSuspended,proto3" json:"buyer_suspended,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
 func (x *StoredCampaign) Reset() {
 	*x = StoredCampaign{}
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1236,7 +1598,7 @@ func (x *StoredCampaign) String() string {
 func (*StoredCampaign) ProtoMessage() {}
 
 func (x *StoredCampaign) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1249,7 +1611,7 @@ func (x *StoredCampaign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCampaign.ProtoReflect.Descriptor instead.
 func (*StoredCampaign) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StoredCampaign) GetCampaign() *Campaign {
@@ -1287,19 +1649,29 @@ func (x *StoredCampaign) GetInReview() bool {
 	return false
 }
 
+func (x *StoredCampaign) GetBuyerSuspended() bool {
+	if x != nil {
+		return x.BuyerSuspended
+	}
+	return false
+}
+
 // A Prepayment is the budget of a campaign that a user bought.
 type Prepayment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Buyer         uint64                 `protobuf:"varint,1,opt,name=buyer,proto3" json:"buyer,omitempty"` // The user's number.
 	MaxViewers    uint32                 `protobuf:"varint,2,opt,name=max_viewers,json=maxViewers,proto3" json:"max_viewers,omitempty"`
 	Viewers       uint32                 `protobuf:"varint,3,opt,name=viewers,proto3" json:"viewers,omitempty"` // Exact, and never reported.
+	BuyerId       string                 `protobuf:"bytes,4,opt,name=buyer_id,json=buyerId,proto3" json:"buyer_id,omitempty"`
+	Budget        int64                  `protobuf:"varint,5,opt,name=budget,proto3" json:"budget,omitempty"` // In the currency's minor units.
+	Currency      string                 `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Prepayment) Reset() {
 	*x = Prepayment{}
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1683,7 @@ func (x *Prepayment) String() string {
 func (*Prepayment) ProtoMessage() {}
 
 func (x *Prepayment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1696,7 @@ func (x *Prepayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Prepayment.ProtoReflect.Descriptor instead.
 func (*Prepayment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Prepayment) GetBuyer() uint64 {
@@ -1348,6 +1720,27 @@ func (x *Prepayment) GetViewers() uint32 {
 	return 0
 }
 
+func (x *Prepayment) GetBuyerId() string {
+	if x != nil {
+		return x.BuyerId
+	}
+	return ""
+}
+
+func (x *Prepayment) GetBudget() int64 {
+	if x != nil {
+		return x.Budget
+	}
+	return 0
+}
+
+func (x *Prepayment) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
 // LastCampaign keeps campaign IDs from being reused.
 type LastCampaign struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1358,7 +1751,7 @@ type LastCampaign struct {
 
 func (x *LastCampaign) Reset() {
 	*x = LastCampaign{}
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1370,7 +1763,7 @@ func (x *LastCampaign) String() string {
 func (*LastCampaign) ProtoMessage() {}
 
 func (x *LastCampaign) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1383,7 +1776,7 @@ func (x *LastCampaign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastCampaign.ProtoReflect.Descriptor instead.
 func (*LastCampaign) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LastCampaign) GetId() uint64 {
@@ -1405,7 +1798,7 @@ type CampaignCounts struct {
 
 func (x *CampaignCounts) Reset() {
 	*x = CampaignCounts{}
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[25]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1810,7 @@ func (x *CampaignCounts) String() string {
 func (*CampaignCounts) ProtoMessage() {}
 
 func (x *CampaignCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[25]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1823,7 @@ func (x *CampaignCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignCounts.ProtoReflect.Descriptor instead.
 func (*CampaignCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CampaignCounts) GetViews() uint64 {
@@ -1465,7 +1858,7 @@ type AddCampaignCountsRequest_Entry struct {
 
 func (x *AddCampaignCountsRequest_Entry) Reset() {
 	*x = AddCampaignCountsRequest_Entry{}
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[26]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1870,7 @@ func (x *AddCampaignCountsRequest_Entry) String() string {
 func (*AddCampaignCountsRequest_Entry) ProtoMessage() {}
 
 func (x *AddCampaignCountsRequest_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[26]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1917,7 @@ type CampaignStatsResponse_Day struct {
 
 func (x *CampaignStatsResponse_Day) Reset() {
 	*x = CampaignStatsResponse_Day{}
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[27]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1929,7 @@ func (x *CampaignStatsResponse_Day) String() string {
 func (*CampaignStatsResponse_Day) ProtoMessage() {}
 
 func (x *CampaignStatsResponse_Day) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[27]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,12 +1980,16 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\vby_interest\x18\n" +
 	" \x01(\bR\n" +
 	"byInterest\x12#\n" +
-	"\raudience_only\x18\v \x01(\bR\faudienceOnly\"\xb3\x02\n" +
+	"\raudience_only\x18\v \x01(\bR\faudienceOnly\"\xad\x03\n" +
 	"\fCampaignItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12-\n" +
 	"\bcampaign\x18\x02 \x01(\v2\x11.kith.v1.CampaignR\bcampaign\x124\n" +
 	"\x06status\x18\x03 \x01(\x0e2\x1c.kith.v1.CampaignItem.StatusR\x06status\x12\x18\n" +
-	"\aprepaid\x18\x04 \x01(\bR\aprepaid\"\x93\x01\n" +
+	"\aprepaid\x18\x04 \x01(\bR\aprepaid\x12\x19\n" +
+	"\bbuyer_id\x18\x05 \x01(\tR\abuyerId\x12\x16\n" +
+	"\x06budget\x18\x06 \x01(\x03R\x06budget\x12\x14\n" +
+	"\x05spent\x18\a \x01(\x03R\x05spent\x12\x1a\n" +
+	"\bcurrency\x18\b \x01(\tR\bcurrency\"\xa8\x01\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aRUNNING\x10\x01\x12\r\n" +
@@ -1603,18 +2000,20 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\x12AUDIENCE_TOO_SMALL\x10\x05\x12\f\n" +
 	"\bDISABLED\x10\x06\x12\r\n" +
 	"\tIN_REVIEW\x10\a\x12\t\n" +
-	"\x05SPENT\x10\b\"F\n" +
+	"\x05SPENT\x10\b\x12\x13\n" +
+	"\x0fBUYER_SUSPENDED\x10\t\"F\n" +
 	"\x15CreateCampaignRequest\x12-\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x11.kith.v1.CampaignR\bcampaign\"(\n" +
 	"\x16CreateCampaignResponse\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\xa9\x01\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\xd2\x01\n" +
 	"\x16PublishCampaignRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12-\n" +
 	"\bcampaign\x18\x02 \x01(\v2\x11.kith.v1.CampaignR\bcampaign\x12\x1b\n" +
 	"\tin_review\x18\x03 \x01(\bR\binReview\x123\n" +
 	"\n" +
 	"prepayment\x18\x04 \x01(\v2\x13.kith.v1.PrepaymentR\n" +
-	"prepayment\"\x19\n" +
+	"prepayment\x12'\n" +
+	"\x0fbuyer_suspended\x18\x05 \x01(\bR\x0ebuyerSuspended\"\x19\n" +
 	"\x17PublishCampaignResponse\">\n" +
 	"\x14PauseCampaignRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -1662,7 +2061,25 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"advertiser\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x14\n" +
 	"\x05buyer\x18\x04 \x01(\x04R\x05buyer\"\x16\n" +
-	"\x14JoinAudienceResponse\"\xf7\x01\n" +
+	"\x14JoinAudienceResponse\"w\n" +
+	"\x19AddAudienceMatchesRequest\x12\x12\n" +
+	"\x04list\x18\x01 \x01(\x04R\x04list\x12\x14\n" +
+	"\x05users\x18\x02 \x03(\x04R\x05users\x120\n" +
+	"\x04join\x18\x03 \x01(\v2\x1c.kith.v1.JoinAudienceRequestR\x04join\"\x1c\n" +
+	"\x1aAddAudienceMatchesResponse\"\x86\x01\n" +
+	"\x1cDeleteAudienceMatchesRequest\x12\x12\n" +
+	"\x04list\x18\x01 \x01(\x04R\x04list\x12\x1f\n" +
+	"\vcampaign_id\x18\x02 \x01(\x04R\n" +
+	"campaignId\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\x04R\x04user\x12\x1d\n" +
+	"\n" +
+	"not_before\x18\x04 \x01(\x03R\tnotBefore\"\x1f\n" +
+	"\x1dDeleteAudienceMatchesResponse\"7\n" +
+	"\x14LeaveAudienceRequest\x12\x1f\n" +
+	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
+	"campaignId\"\x17\n" +
+	"\x15LeaveAudienceResponse\"Y\n" +
+	"\rAudienceMatch:H\x9a\xb5\x18D\b\xd7\b\x1a0to delete the audience of an ad when the ad ends0\x03@\x01J\x01\x06R\x04userX\x01\"\xa0\x02\n" +
 	"\x0eStoredCampaign\x12-\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x11.kith.v1.CampaignR\bcampaign\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\x12#\n" +
@@ -1670,19 +2087,23 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\n" +
 	"prepayment\x18\x04 \x01(\v2\x13.kith.v1.PrepaymentR\n" +
 	"prepayment\x12\x1b\n" +
-	"\tin_review\x18\x05 \x01(\bR\binReview:'\x9a\xb5\x18#\b\xd2\b\x1a\vto show ads0\x03@\x01J\x01\x06R\bcampaignX\x01\"]\n" +
+	"\tin_review\x18\x05 \x01(\bR\binReview\x12'\n" +
+	"\x0fbuyer_suspended\x18\x06 \x01(\bR\x0ebuyerSuspended:'\x9a\xb5\x18#\b\xd2\b\x1a\vto show ads0\x03@\x01J\x01\x06R\bcampaignX\x01\"\xac\x01\n" +
 	"\n" +
 	"Prepayment\x12\x14\n" +
 	"\x05buyer\x18\x01 \x01(\x04R\x05buyer\x12\x1f\n" +
 	"\vmax_viewers\x18\x02 \x01(\rR\n" +
 	"maxViewers\x12\x18\n" +
-	"\aviewers\x18\x03 \x01(\rR\aviewers\":\n" +
+	"\aviewers\x18\x03 \x01(\rR\aviewers\x12\x19\n" +
+	"\bbuyer_id\x18\x04 \x01(\tR\abuyerId\x12\x16\n" +
+	"\x06budget\x18\x05 \x01(\x03R\x06budget\x12\x1a\n" +
+	"\bcurrency\x18\x06 \x01(\tR\bcurrency\":\n" +
 	"\fLastCampaign\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id:\x1a\x9a\xb5\x18\x16\b\xd3\b\x1a\vto show ads0\x03@\x01X\x01\"\xa9\x01\n" +
 	"\x0eCampaignCounts\x12\x14\n" +
 	"\x05views\x18\x01 \x01(\x04R\x05views\x12\x16\n" +
 	"\x06clicks\x18\x02 \x01(\x04R\x06clicks\x12\x18\n" +
-	"\areports\x18\x03 \x01(\x04R\areports:O\x9a\xb5\x18K\b\xd4\b\x1a-to count the views, clicks and reports of ads0\x03@\x01J\x02\x06\aR\bcampaignR\x03dayX\x012\xad\a\n" +
+	"\areports\x18\x03 \x01(\x04R\areports:O\x9a\xb5\x18K\b\xd4\b\x1a-to count the views, clicks and reports of ads0\x03@\x01J\x02\x06\aR\bcampaignR\x03dayX\x012\xe8\t\n" +
 	"\tCampaigns\x12U\n" +
 	"\x06Create\x12\x1e.kith.v1.CreateCampaignRequest\x1a\x1f.kith.v1.CreateCampaignResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12Z\n" +
@@ -1694,7 +2115,11 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12U\n" +
 	"\x05Stats\x12\x1d.kith.v1.CampaignStatsRequest\x1a\x1e.kith.v1.CampaignStatsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12g\n" +
 	"\vAddAudience\x12#.kith.v1.AddCampaignAudienceRequest\x1a$.kith.v1.AddCampaignAudienceResponse\"\r\x8a\xb5\x18\t\b\x04(\x01@\x01\xa0\x01\x01\x12o\n" +
-	"\vMatchNumber\x12#.kith.v1.MatchAudienceNumberRequest\x1a$.kith.v1.MatchAudienceNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12W\n" +
+	"\vMatchNumber\x12#.kith.v1.MatchAudienceNumberRequest\x1a$.kith.v1.MatchAudienceNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12g\n" +
+	"\n" +
+	"AddMatches\x12\".kith.v1.AddAudienceMatchesRequest\x1a#.kith.v1.AddAudienceMatchesResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04list(\x01@\x01\x12r\n" +
+	"\rDeleteMatches\x12%.kith.v1.DeleteAudienceMatchesRequest\x1a&.kith.v1.DeleteAudienceMatchesResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04list(\x010\x01@\x01\x12\\\n" +
+	"\rLeaveAudience\x12\x1d.kith.v1.LeaveAudienceRequest\x1a\x1e.kith.v1.LeaveAudienceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
 	"\fJoinAudience\x12\x1c.kith.v1.JoinAudienceRequest\x1a\x1d.kith.v1.JoinAudienceResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -1711,7 +2136,7 @@ func file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP() []byte 
 }
 
 var file_actors_feature_billing_sponsored_campaigns_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_billing_sponsored_campaigns_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_actors_feature_billing_sponsored_campaigns_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_billing_sponsored_campaigns_proto_goTypes = []any{
 	(CampaignItem_Status)(0),               // 0: kith.v1.CampaignItem.Status
 	(*Campaign)(nil),                       // 1: kith.v1.Campaign
@@ -1736,53 +2161,67 @@ var file_actors_feature_billing_sponsored_campaigns_proto_goTypes = []any{
 	(*MatchAudienceNumberResponse)(nil),    // 20: kith.v1.MatchAudienceNumberResponse
 	(*JoinAudienceRequest)(nil),            // 21: kith.v1.JoinAudienceRequest
 	(*JoinAudienceResponse)(nil),           // 22: kith.v1.JoinAudienceResponse
-	(*StoredCampaign)(nil),                 // 23: kith.v1.StoredCampaign
-	(*Prepayment)(nil),                     // 24: kith.v1.Prepayment
-	(*LastCampaign)(nil),                   // 25: kith.v1.LastCampaign
-	(*CampaignCounts)(nil),                 // 26: kith.v1.CampaignCounts
-	(*AddCampaignCountsRequest_Entry)(nil), // 27: kith.v1.AddCampaignCountsRequest.Entry
-	(*CampaignStatsResponse_Day)(nil),      // 28: kith.v1.CampaignStatsResponse.Day
-	(ChannelTopic_Topic)(0),                // 29: kith.v1.ChannelTopic.Topic
+	(*AddAudienceMatchesRequest)(nil),      // 23: kith.v1.AddAudienceMatchesRequest
+	(*AddAudienceMatchesResponse)(nil),     // 24: kith.v1.AddAudienceMatchesResponse
+	(*DeleteAudienceMatchesRequest)(nil),   // 25: kith.v1.DeleteAudienceMatchesRequest
+	(*DeleteAudienceMatchesResponse)(nil),  // 26: kith.v1.DeleteAudienceMatchesResponse
+	(*LeaveAudienceRequest)(nil),           // 27: kith.v1.LeaveAudienceRequest
+	(*LeaveAudienceResponse)(nil),          // 28: kith.v1.LeaveAudienceResponse
+	(*AudienceMatch)(nil),                  // 29: kith.v1.AudienceMatch
+	(*StoredCampaign)(nil),                 // 30: kith.v1.StoredCampaign
+	(*Prepayment)(nil),                     // 31: kith.v1.Prepayment
+	(*LastCampaign)(nil),                   // 32: kith.v1.LastCampaign
+	(*CampaignCounts)(nil),                 // 33: kith.v1.CampaignCounts
+	(*AddCampaignCountsRequest_Entry)(nil), // 34: kith.v1.AddCampaignCountsRequest.Entry
+	(*CampaignStatsResponse_Day)(nil),      // 35: kith.v1.CampaignStatsResponse.Day
+	(ChannelTopic_Topic)(0),                // 36: kith.v1.ChannelTopic.Topic
 }
 var file_actors_feature_billing_sponsored_campaigns_proto_depIdxs = []int32{
-	29, // 0: kith.v1.Campaign.topics:type_name -> kith.v1.ChannelTopic.Topic
+	36, // 0: kith.v1.Campaign.topics:type_name -> kith.v1.ChannelTopic.Topic
 	1,  // 1: kith.v1.CampaignItem.campaign:type_name -> kith.v1.Campaign
 	0,  // 2: kith.v1.CampaignItem.status:type_name -> kith.v1.CampaignItem.Status
 	1,  // 3: kith.v1.CreateCampaignRequest.campaign:type_name -> kith.v1.Campaign
 	1,  // 4: kith.v1.PublishCampaignRequest.campaign:type_name -> kith.v1.Campaign
-	24, // 5: kith.v1.PublishCampaignRequest.prepayment:type_name -> kith.v1.Prepayment
+	31, // 5: kith.v1.PublishCampaignRequest.prepayment:type_name -> kith.v1.Prepayment
 	2,  // 6: kith.v1.ListCampaignsResponse.items:type_name -> kith.v1.CampaignItem
-	27, // 7: kith.v1.AddCampaignCountsRequest.entries:type_name -> kith.v1.AddCampaignCountsRequest.Entry
-	28, // 8: kith.v1.CampaignStatsResponse.days:type_name -> kith.v1.CampaignStatsResponse.Day
-	1,  // 9: kith.v1.StoredCampaign.campaign:type_name -> kith.v1.Campaign
-	24, // 10: kith.v1.StoredCampaign.prepayment:type_name -> kith.v1.Prepayment
-	26, // 11: kith.v1.AddCampaignCountsRequest.Entry.counts:type_name -> kith.v1.CampaignCounts
-	26, // 12: kith.v1.CampaignStatsResponse.Day.counts:type_name -> kith.v1.CampaignCounts
-	3,  // 13: kith.v1.Campaigns.Create:input_type -> kith.v1.CreateCampaignRequest
-	5,  // 14: kith.v1.Campaigns.Publish:input_type -> kith.v1.PublishCampaignRequest
-	7,  // 15: kith.v1.Campaigns.Pause:input_type -> kith.v1.PauseCampaignRequest
-	9,  // 16: kith.v1.Campaigns.Delete:input_type -> kith.v1.DeleteCampaignRequest
-	11, // 17: kith.v1.Campaigns.List:input_type -> kith.v1.ListCampaignsRequest
-	13, // 18: kith.v1.Campaigns.AddCounts:input_type -> kith.v1.AddCampaignCountsRequest
-	15, // 19: kith.v1.Campaigns.Stats:input_type -> kith.v1.CampaignStatsRequest
-	17, // 20: kith.v1.Campaigns.AddAudience:input_type -> kith.v1.AddCampaignAudienceRequest
-	19, // 21: kith.v1.Campaigns.MatchNumber:input_type -> kith.v1.MatchAudienceNumberRequest
-	21, // 22: kith.v1.Campaigns.JoinAudience:input_type -> kith.v1.JoinAudienceRequest
-	4,  // 23: kith.v1.Campaigns.Create:output_type -> kith.v1.CreateCampaignResponse
-	6,  // 24: kith.v1.Campaigns.Publish:output_type -> kith.v1.PublishCampaignResponse
-	8,  // 25: kith.v1.Campaigns.Pause:output_type -> kith.v1.PauseCampaignResponse
-	10, // 26: kith.v1.Campaigns.Delete:output_type -> kith.v1.DeleteCampaignResponse
-	12, // 27: kith.v1.Campaigns.List:output_type -> kith.v1.ListCampaignsResponse
-	14, // 28: kith.v1.Campaigns.AddCounts:output_type -> kith.v1.AddCampaignCountsResponse
-	16, // 29: kith.v1.Campaigns.Stats:output_type -> kith.v1.CampaignStatsResponse
-	18, // 30: kith.v1.Campaigns.AddAudience:output_type -> kith.v1.AddCampaignAudienceResponse
-	20, // 31: kith.v1.Campaigns.MatchNumber:output_type -> kith.v1.MatchAudienceNumberResponse
-	22, // 32: kith.v1.Campaigns.JoinAudience:output_type -> kith.v1.JoinAudienceResponse
-	23, // [23:33] is the sub-list for method output_type
-	13, // [13:23] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	34, // 7: kith.v1.AddCampaignCountsRequest.entries:type_name -> kith.v1.AddCampaignCountsRequest.Entry
+	35, // 8: kith.v1.CampaignStatsResponse.days:type_name -> kith.v1.CampaignStatsResponse.Day
+	21, // 9: kith.v1.AddAudienceMatchesRequest.join:type_name -> kith.v1.JoinAudienceRequest
+	1,  // 10: kith.v1.StoredCampaign.campaign:type_name -> kith.v1.Campaign
+	31, // 11: kith.v1.StoredCampaign.prepayment:type_name -> kith.v1.Prepayment
+	33, // 12: kith.v1.AddCampaignCountsRequest.Entry.counts:type_name -> kith.v1.CampaignCounts
+	33, // 13: kith.v1.CampaignStatsResponse.Day.counts:type_name -> kith.v1.CampaignCounts
+	3,  // 14: kith.v1.Campaigns.Create:input_type -> kith.v1.CreateCampaignRequest
+	5,  // 15: kith.v1.Campaigns.Publish:input_type -> kith.v1.PublishCampaignRequest
+	7,  // 16: kith.v1.Campaigns.Pause:input_type -> kith.v1.PauseCampaignRequest
+	9,  // 17: kith.v1.Campaigns.Delete:input_type -> kith.v1.DeleteCampaignRequest
+	11, // 18: kith.v1.Campaigns.List:input_type -> kith.v1.ListCampaignsRequest
+	13, // 19: kith.v1.Campaigns.AddCounts:input_type -> kith.v1.AddCampaignCountsRequest
+	15, // 20: kith.v1.Campaigns.Stats:input_type -> kith.v1.CampaignStatsRequest
+	17, // 21: kith.v1.Campaigns.AddAudience:input_type -> kith.v1.AddCampaignAudienceRequest
+	19, // 22: kith.v1.Campaigns.MatchNumber:input_type -> kith.v1.MatchAudienceNumberRequest
+	23, // 23: kith.v1.Campaigns.AddMatches:input_type -> kith.v1.AddAudienceMatchesRequest
+	25, // 24: kith.v1.Campaigns.DeleteMatches:input_type -> kith.v1.DeleteAudienceMatchesRequest
+	27, // 25: kith.v1.Campaigns.LeaveAudience:input_type -> kith.v1.LeaveAudienceRequest
+	21, // 26: kith.v1.Campaigns.JoinAudience:input_type -> kith.v1.JoinAudienceRequest
+	4,  // 27: kith.v1.Campaigns.Create:output_type -> kith.v1.CreateCampaignResponse
+	6,  // 28: kith.v1.Campaigns.Publish:output_type -> kith.v1.PublishCampaignResponse
+	8,  // 29: kith.v1.Campaigns.Pause:output_type -> kith.v1.PauseCampaignResponse
+	10, // 30: kith.v1.Campaigns.Delete:output_type -> kith.v1.DeleteCampaignResponse
+	12, // 31: kith.v1.Campaigns.List:output_type -> kith.v1.ListCampaignsResponse
+	14, // 32: kith.v1.Campaigns.AddCounts:output_type -> kith.v1.AddCampaignCountsResponse
+	16, // 33: kith.v1.Campaigns.Stats:output_type -> kith.v1.CampaignStatsResponse
+	18, // 34: kith.v1.Campaigns.AddAudience:output_type -> kith.v1.AddCampaignAudienceResponse
+	20, // 35: kith.v1.Campaigns.MatchNumber:output_type -> kith.v1.MatchAudienceNumberResponse
+	24, // 36: kith.v1.Campaigns.AddMatches:output_type -> kith.v1.AddAudienceMatchesResponse
+	26, // 37: kith.v1.Campaigns.DeleteMatches:output_type -> kith.v1.DeleteAudienceMatchesResponse
+	28, // 38: kith.v1.Campaigns.LeaveAudience:output_type -> kith.v1.LeaveAudienceResponse
+	22, // 39: kith.v1.Campaigns.JoinAudience:output_type -> kith.v1.JoinAudienceResponse
+	27, // [27:40] is the sub-list for method output_type
+	14, // [14:27] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_billing_sponsored_campaigns_proto_init() }
@@ -1798,7 +2237,7 @@ func file_actors_feature_billing_sponsored_campaigns_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_billing_sponsored_campaigns_proto_rawDesc), len(file_actors_feature_billing_sponsored_campaigns_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   28,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -235,6 +235,72 @@ func (m *JoinAudienceResponse) CloneVT() *JoinAudienceResponse {
 	return ProtoClone(m).(*JoinAudienceResponse)
 }
 
+func (m *AddAudienceMatchesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AddAudienceMatchesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddAudienceMatchesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AddAudienceMatchesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddAudienceMatchesRequest) CloneVT() *AddAudienceMatchesRequest {
+	return ProtoClone(m).(*AddAudienceMatchesRequest)
+}
+
+func (m *AddAudienceMatchesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AddAudienceMatchesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddAudienceMatchesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AddAudienceMatchesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddAudienceMatchesResponse) CloneVT() *AddAudienceMatchesResponse {
+	return ProtoClone(m).(*AddAudienceMatchesResponse)
+}
+
+func (m *DeleteAudienceMatchesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteAudienceMatchesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteAudienceMatchesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DeleteAudienceMatchesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteAudienceMatchesRequest) CloneVT() *DeleteAudienceMatchesRequest {
+	return ProtoClone(m).(*DeleteAudienceMatchesRequest)
+}
+
+func (m *DeleteAudienceMatchesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteAudienceMatchesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteAudienceMatchesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DeleteAudienceMatchesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteAudienceMatchesResponse) CloneVT() *DeleteAudienceMatchesResponse {
+	return ProtoClone(m).(*DeleteAudienceMatchesResponse)
+}
+
+func (m *LeaveAudienceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *LeaveAudienceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LeaveAudienceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *LeaveAudienceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LeaveAudienceRequest) CloneVT() *LeaveAudienceRequest {
+	return ProtoClone(m).(*LeaveAudienceRequest)
+}
+
+func (m *LeaveAudienceResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LeaveAudienceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LeaveAudienceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *LeaveAudienceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LeaveAudienceResponse) CloneVT() *LeaveAudienceResponse {
+	return ProtoClone(m).(*LeaveAudienceResponse)
+}
+
+func (m *AudienceMatch) SizeVT() int                                  { return ProtoSize(m) }
+func (m *AudienceMatch) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *AudienceMatch) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *AudienceMatch) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *AudienceMatch) CloneVT() *AudienceMatch                      { return ProtoClone(m).(*AudienceMatch) }
+
 func (m *StoredCampaign) SizeVT() int                { return ProtoSize(m) }
 func (m *StoredCampaign) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *StoredCampaign) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -3,6 +3,25 @@
 
 package pb
 
+// AudienceMatchKey is the key of a row of AudienceMatch.
+type AudienceMatchKey struct {
+	User uint64
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (AudienceMatchKey) Row() *AudienceMatch { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k AudienceMatchKey) AppendTo(b Key) Key {
+	return b.U64(k.User)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (AudienceMatchKey) TakeFrom(b Key) (k AudienceMatchKey, rest Key) {
+	k.User, b = b.TakeU64()
+	return k, b
+}
+
 // StoredCampaignKey is the key of a row of StoredCampaign.
 type StoredCampaignKey struct {
 	Campaign uint64

@@ -33,20 +33,24 @@ const (
 	Order_CANCELING         Order_State = 6
 	Order_PAID              Order_State = 7
 	Order_FAILED            Order_State = 8
+	Order_REFUNDING         Order_State = 9 // The bot did not learn of the payment, so any charge is being returned.
+	Order_REFUNDED          Order_State = 10
 )
 
 // Enum value maps for Order_State.
 var (
 	Order_State_name = map[int32]string{
-		0: "STATE_UNSPECIFIED",
-		1: "AWAITING_SHIPPING",
-		2: "READY",
-		3: "AWAITING_PAYMENT",
-		4: "AWAITING_APPROVAL",
-		5: "CAPTURING",
-		6: "CANCELING",
-		7: "PAID",
-		8: "FAILED",
+		0:  "STATE_UNSPECIFIED",
+		1:  "AWAITING_SHIPPING",
+		2:  "READY",
+		3:  "AWAITING_PAYMENT",
+		4:  "AWAITING_APPROVAL",
+		5:  "CAPTURING",
+		6:  "CANCELING",
+		7:  "PAID",
+		8:  "FAILED",
+		9:  "REFUNDING",
+		10: "REFUNDED",
 	}
 	Order_State_value = map[string]int32{
 		"STATE_UNSPECIFIED": 0,
@@ -58,6 +62,8 @@ var (
 		"CANCELING":         6,
 		"PAID":              7,
 		"FAILED":            8,
+		"REFUNDING":         9,
+		"REFUNDED":          10,
 	}
 )
 
@@ -88,7 +94,7 @@ func (Order_State) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{3, 0}
 }
 
-// A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN.
+// A Failure explains why an order does not end as PAID. The buyer is not charged, or gets a full refund.
 type Order_Failure int32
 
 const (
@@ -98,6 +104,7 @@ const (
 	Order_BOT_TIMEOUT         Order_Failure = 3
 	Order_PAYMENT_FAILED      Order_Failure = 4 // The provider canceled the payment, or reported another amount.
 	Order_RESULT_UNKNOWN      Order_Failure = 5 // The provider was unreachable for a week, or reported an unexpected charge.
+	Order_NOT_DELIVERED       Order_Failure = 6 // The bot did not confirm the payment within 24 hours.
 )
 
 // Enum value maps for Order_Failure.
@@ -109,6 +116,7 @@ var (
 		3: "BOT_TIMEOUT",
 		4: "PAYMENT_FAILED",
 		5: "RESULT_UNKNOWN",
+		6: "NOT_DELIVERED",
 	}
 	Order_Failure_value = map[string]int32{
 		"FAILURE_UNSPECIFIED": 0,
@@ -117,6 +125,7 @@ var (
 		"BOT_TIMEOUT":         3,
 		"PAYMENT_FAILED":      4,
 		"RESULT_UNKNOWN":      5,
+		"NOT_DELIVERED":       6,
 	}
 )
 
@@ -155,6 +164,7 @@ const (
 	PaymentJob_CAPTURE         PaymentJob_Action = 2
 	PaymentJob_CANCEL          PaymentJob_Action = 3
 	PaymentJob_DELETE_CUSTOMER PaymentJob_Action = 4
+	PaymentJob_REFUND          PaymentJob_Action = 5
 )
 
 // Enum value maps for PaymentJob_Action.
@@ -165,6 +175,7 @@ var (
 		2: "CAPTURE",
 		3: "CANCEL",
 		4: "DELETE_CUSTOMER",
+		5: "REFUND",
 	}
 	PaymentJob_Action_value = map[string]int32{
 		"NONE":            0,
@@ -172,6 +183,7 @@ var (
 		"CAPTURE":         2,
 		"CANCEL":          3,
 		"DELETE_CUSTOMER": 4,
+		"REFUND":          5,
 	}
 )
 
@@ -209,6 +221,7 @@ const (
 	ReportPaymentRequest_AUTHORIZED ReportPaymentRequest_Status = 1
 	ReportPaymentRequest_PAID       ReportPaymentRequest_Status = 2
 	ReportPaymentRequest_CANCELED   ReportPaymentRequest_Status = 3
+	ReportPaymentRequest_REFUNDED   ReportPaymentRequest_Status = 4
 )
 
 // Enum value maps for ReportPaymentRequest_Status.
@@ -218,12 +231,14 @@ var (
 		1: "AUTHORIZED",
 		2: "PAID",
 		3: "CANCELED",
+		4: "REFUNDED",
 	}
 	ReportPaymentRequest_Status_value = map[string]int32{
 		"OPEN":       0,
 		"AUTHORIZED": 1,
 		"PAID":       2,
 		"CANCELED":   3,
+		"REFUNDED":   4,
 	}
 )
 
@@ -2235,6 +2250,7 @@ type PaymentJob struct {
 	Subject       *PaymentJobDue     `protobuf:"bytes,4,opt,name=subject,proto3" json:"subject,omitempty"`
 	UserId        string             `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	BotId         string             `protobuf:"bytes,6,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
+	Unrecorded    bool               `protobuf:"varint,7,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"` // Whether the tenant keeps no payment records.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2309,6 +2325,13 @@ func (x *PaymentJob) GetBotId() string {
 		return x.BotId
 	}
 	return ""
+}
+
+func (x *PaymentJob) GetUnrecorded() bool {
+	if x != nil {
+		return x.Unrecorded
+	}
+	return false
 }
 
 type ReportPaymentRequest struct {
@@ -3485,7 +3508,7 @@ func (x *SavedPaymentDataResponse_Provider) GetStatus() PaymentCustomer_Status {
 	return PaymentCustomer_STATUS_UNSPECIFIED
 }
 
-// Details are deleted when the order fails, or when the bot has received the payment.
+// Details are deleted when the order fails or is refunded, or when the bot has received the payment.
 type StoredOrder_Details struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
 	Title               string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`
@@ -3498,6 +3521,7 @@ type StoredOrder_Details struct {
 	SealedAccount       []byte                 `protobuf:"bytes,8,opt,name=sealed_account,json=sealedAccount,proto3" json:"sealed_account,omitempty"`
 	CheckoutId          string                 `protobuf:"bytes,9,opt,name=checkout_id,json=checkoutId,proto3" json:"checkout_id,omitempty"`
 	PaymentId           string                 `protobuf:"bytes,10,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	Incarnation         uint64                 `protobuf:"varint,11,opt,name=incarnation,proto3" json:"incarnation,omitempty"` // Of the store, to detect that a restore has undone later steps.
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -3602,6 +3626,13 @@ func (x *StoredOrder_Details) GetPaymentId() string {
 	return ""
 }
 
+func (x *StoredOrder_Details) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
 var File_actors_feature_billing_payments_payments_proto protoreflect.FileDescriptor
 
 const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
@@ -3622,7 +3653,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x0eShippingOption\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12-\n" +
-	"\x06prices\x18\x03 \x03(\v2\x15.kith.v1.LabeledPriceR\x06prices\"\xd1\x04\n" +
+	"\x06prices\x18\x03 \x03(\v2\x15.kith.v1.LabeledPriceR\x06prices\"\x82\x05\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12*\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x14.kith.v1.Order.StateR\x05state\x120\n" +
@@ -3630,7 +3661,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\rerror_message\x18\x04 \x01(\tR\ferrorMessage\x12B\n" +
 	"\x10shipping_options\x18\x05 \x03(\v2\x17.kith.v1.ShippingOptionR\x0fshippingOptions\x12,\n" +
 	"\x12shipping_option_id\x18\x06 \x01(\tR\x10shippingOptionId\x12\x16\n" +
-	"\x03url\x18\a \x01(\tB\x04\xb0\xb5\x18\x01R\x03url\"\xa1\x01\n" +
+	"\x03url\x18\a \x01(\tB\x04\xb0\xb5\x18\x01R\x03url\"\xbe\x01\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11AWAITING_SHIPPING\x10\x01\x12\t\n" +
@@ -3641,14 +3672,18 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\tCANCELING\x10\x06\x12\b\n" +
 	"\x04PAID\x10\a\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\b\"|\n" +
+	"\x06FAILED\x10\b\x12\r\n" +
+	"\tREFUNDING\x10\t\x12\f\n" +
+	"\bREFUNDED\x10\n" +
+	"\"\x8f\x01\n" +
 	"\aFailure\x12\x17\n" +
 	"\x13FAILURE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tABANDONED\x10\x01\x12\x10\n" +
 	"\fBOT_DECLINED\x10\x02\x12\x0f\n" +
 	"\vBOT_TIMEOUT\x10\x03\x12\x12\n" +
 	"\x0ePAYMENT_FAILED\x10\x04\x12\x12\n" +
-	"\x0eRESULT_UNKNOWN\x10\x05\"O\n" +
+	"\x0eRESULT_UNKNOWN\x10\x05\x12\x11\n" +
+	"\rNOT_DELIVERED\x10\x06\"O\n" +
 	"\x12PaymentFormRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xbf\x01\n" +
@@ -3760,7 +3795,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x14RefreshOrderResponse\"=\n" +
 	"\x11PaymentJobRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xc2\x02\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xee\x02\n" +
 	"\n" +
 	"PaymentJob\x122\n" +
 	"\x06action\x18\x01 \x01(\x0e2\x1a.kith.v1.PaymentJob.ActionR\x06action\x12\x1b\n" +
@@ -3768,14 +3803,19 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\baccounts\x18\x03 \x03(\v2\x18.kith.v1.MerchantAccountR\baccounts\x120\n" +
 	"\asubject\x18\x04 \x01(\v2\x16.kith.v1.PaymentJobDueR\asubject\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x15\n" +
-	"\x06bot_id\x18\x06 \x01(\tR\x05botId\"K\n" +
+	"\x06bot_id\x18\x06 \x01(\tR\x05botId\x12\x1e\n" +
+	"\n" +
+	"unrecorded\x18\a \x01(\bR\n" +
+	"unrecorded\"W\n" +
 	"\x06Action\x12\b\n" +
 	"\x04NONE\x10\x00\x12\t\n" +
 	"\x05FETCH\x10\x01\x12\v\n" +
 	"\aCAPTURE\x10\x02\x12\n" +
 	"\n" +
 	"\x06CANCEL\x10\x03\x12\x13\n" +
-	"\x0fDELETE_CUSTOMER\x10\x04\"\xb4\x02\n" +
+	"\x0fDELETE_CUSTOMER\x10\x04\x12\n" +
+	"\n" +
+	"\x06REFUND\x10\x05\"\xc2\x02\n" +
 	"\x14ReportPaymentRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12<\n" +
@@ -3784,13 +3824,14 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x16\n" +
 	"\x06amount\x18\x06 \x01(\x12R\x06amount\x12\x1d\n" +
 	"\n" +
-	"payment_id\x18\a \x01(\tR\tpaymentId\":\n" +
+	"payment_id\x18\a \x01(\tR\tpaymentId\"H\n" +
 	"\x06Status\x12\b\n" +
 	"\x04OPEN\x10\x00\x12\x0e\n" +
 	"\n" +
 	"AUTHORIZED\x10\x01\x12\b\n" +
 	"\x04PAID\x10\x02\x12\f\n" +
-	"\bCANCELED\x10\x03\"\x17\n" +
+	"\bCANCELED\x10\x03\x12\f\n" +
+	"\bREFUNDED\x10\x04\"\x17\n" +
 	"\x15ReportPaymentResponse\"S\n" +
 	"\x1dReportCustomerDeletionRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x1a\n" +
@@ -3821,7 +3862,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\bcustomer\x18\x02 \x01(\x04R\bcustomer:\v\x92\xb5\x18\a\b\xd0\t\x10\x02\x18\x01\"a\n" +
 	"\vBotMerchant\x12%\n" +
-	"\x0esealed_account\x18\x01 \x01(\fR\rsealedAccount:+\x9a\xb5\x18'\b\xb8\b\x1a\x1cto let a bot accept payments0\x01@\x01X\x01\"\xeb\x05\n" +
+	"\x0esealed_account\x18\x01 \x01(\fR\rsealedAccount:+\x9a\xb5\x18'\b\xb8\b\x1a\x1cto let a bot accept payments0\x01@\x01X\x01\"\x93\x06\n" +
 	"\vStoredOrder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x15\n" +
 	"\x06bot_id\x18\x02 \x01(\tR\x05botId\x12'\n" +
@@ -3830,7 +3871,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\n" +
 	"changed_at\x18\x05 \x01(\x03R\tchangedAt\x12$\n" +
 	"\x05order\x18\x06 \x01(\v2\x0e.kith.v1.OrderR\x05order\x126\n" +
-	"\adetails\x18\a \x01(\v2\x1c.kith.v1.StoredOrder.DetailsR\adetails\x1a\x81\x03\n" +
+	"\adetails\x18\a \x01(\v2\x1c.kith.v1.StoredOrder.DetailsR\adetails\x1a\xa9\x03\n" +
 	"\aDetails\x12\x14\n" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x16\n" +
@@ -3845,7 +3886,8 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"checkoutId\x12#\n" +
 	"\n" +
 	"payment_id\x18\n" +
-	" \x01(\tB\x04\xb0\xb5\x18\x01R\tpaymentId:p\x9a\xb5\x18l\b\xb9\b\x1a=to complete a purchase; deleted a day after the purchase ends*\x0fpayments/orders0\x01@\x01J\x01\bR\x05orderX\x01j\auser_id\"\xca\x01\n" +
+	" \x01(\tB\x04\xb0\xb5\x18\x01R\tpaymentId\x12&\n" +
+	"\vincarnation\x18\v \x01(\x04B\x04\xb0\xb5\x18\x01R\vincarnation:p\x9a\xb5\x18l\b\xb9\b\x1a=to complete a purchase; deleted a day after the purchase ends*\x0fpayments/orders0\x01@\x01J\x01\bR\x05orderX\x01j\auser_id\"\xca\x01\n" +
 	"\x0eSavedOrderInfo\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x121\n" +
 	"\n" +
@@ -3898,7 +3940,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\n" +
 	"LinkWallet\x12\x1a.kith.v1.LinkWalletRequest\x1a\x1b.kith.v1.LinkWalletResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12m\n" +
-	"\x0eForgetUserData\x12%.kith.v1.ForgetUserPaymentDataRequest\x1a&.kith.v1.ForgetUserPaymentDataResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xbf\x16\xaa\xb6\x18t\n" +
+	"\x0eForgetUserData\x12%.kith.v1.ForgetUserPaymentDataRequest\x1a&.kith.v1.ForgetUserPaymentDataResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xff\x17\xaa\xb6\x18t\n" +
 	"\x1cto let a bot accept payments\x1a:чтобы бот мог принимать платежи\"\x18用于让机器人收款\xaa\xb6\x18\xec\x01\n" +
 	"=to complete a purchase; deleted a day after the purchase ends\x1ayчтобы завершить покупку; удаляется через сутки после её окончания\"0用于完成购买；购买结束一天后删除\xaa\xb6\x18\xf4\x01\n" +
 	"?to fill in your details at checkout, if you choose to save them\x1a\x7fчтобы подставлять ваши данные при оплате, если вы решили их сохранить\"0用于在结账时填写你选择保存的信息\xaa\xb6\x18\x8d\x02\n" +
@@ -3932,7 +3974,10 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x11awaiting approval\x1a)ожидает подтверждения\"\f等待确认\xaa\xb6\x184\n" +
 	"\tcapturing\x1a\x19идёт списание\"\f正在扣款\xaa\xb6\x18/\n" +
 	"\tcanceling\x1a\x14отменяется\"\f正在取消\xaa\xb6\x18#\n" +
-	"\x04paid\x1a\x10оплачено\"\t已付款\xaa\xb6\x18-\n" +
+	"\x04paid\x1a\x10оплачено\"\t已付款\xaa\xb6\x182\n" +
+	"\trefunding\x1a\x17идёт возврат\"\f正在退款\xaa\xb6\x18+\n" +
+	"\brefunded\x1a\x14возвращено\"\t已退款\xaa\xb6\x18W\n" +
+	"\rnot delivered\x1a/продавец не получил заказ\"\x15卖家未收到订单\xaa\xb6\x18-\n" +
 	"\tabandoned\x1a\x15не завершён\"\t已放弃\xaa\xb6\x18?\n" +
 	"\fbot declined\x1a\x1bотклонён ботом\"\x12机器人已拒绝\xaa\xb6\x18=\n" +
 	"\vbot timeout\x1a\x1aбот не ответил\"\x12机器人未响应\xaa\xb6\x18>\n" +

@@ -657,6 +657,7 @@ type LoadPremiumBillingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Billing       *PremiumBilling        `protobuf:"bytes,1,opt,name=billing,proto3" json:"billing,omitempty"`
 	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	Suspended     bool                   `protobuf:"varint,3,opt,name=suspended,proto3" json:"suspended,omitempty"` // Whether the user is suspended.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -703,6 +704,13 @@ func (x *LoadPremiumBillingResponse) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *LoadPremiumBillingResponse) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
 }
 
 type StorePremiumBillingRequest struct {
@@ -1417,6 +1425,7 @@ type PremiumDeletion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CheckoutId    string                 `protobuf:"bytes,1,opt,name=checkout_id,json=checkoutId,proto3" json:"checkout_id,omitempty"`
 	CustomerId    string                 `protobuf:"bytes,2,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`
+	Spent         int64                  `protobuf:"zigzag64,3,opt,name=spent,proto3" json:"spent,omitempty"` // If the checkout has paid for an ad, the amount that is not refunded.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1465,6 +1474,13 @@ func (x *PremiumDeletion) GetCustomerId() string {
 	return ""
 }
 
+func (x *PremiumDeletion) GetSpent() int64 {
+	if x != nil {
+		return x.Spent
+	}
+	return 0
+}
+
 var File_actors_feature_billing_premium_premium_proto protoreflect.FileDescriptor
 
 const file_actors_feature_billing_premium_premium_proto_rawDesc = "" +
@@ -1501,10 +1517,11 @@ const file_actors_feature_billing_premium_premium_proto_rawDesc = "" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\"\x16\n" +
 	"\x14GrantPremiumResponse\"/\n" +
 	"\x19LoadPremiumBillingRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"i\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x87\x01\n" +
 	"\x1aLoadPremiumBillingResponse\x121\n" +
 	"\abilling\x18\x01 \x01(\v2\x17.kith.v1.PremiumBillingR\abilling\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x04R\aversion\"}\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1c\n" +
+	"\tsuspended\x18\x03 \x01(\bR\tsuspended\"}\n" +
 	"\x1aStorePremiumBillingRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x121\n" +
 	"\abilling\x18\x02 \x01(\v2\x17.kith.v1.PremiumBillingR\abilling\x12\x18\n" +
@@ -1548,12 +1565,13 @@ const file_actors_feature_billing_premium_premium_proto_rawDesc = "" +
 	"\x0ePremiumAccount\x12#\n" +
 	"\rgranted_until\x18\x01 \x01(\x03R\fgrantedUntil\x121\n" +
 	"\abilling\x18\x02 \x01(\v2\x17.kith.v1.PremiumBillingR\abilling\x12\x1e\n" +
-	"\aversion\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\aversion:*\x9a\xb5\x18&\b\xc8\b\x1a\x12to provide Premium*\apremium0\x01@\x01X\x01\"\xa7\x01\n" +
+	"\aversion\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\aversion:*\x9a\xb5\x18&\b\xc8\b\x1a\x12to provide Premium*\apremium0\x01@\x01X\x01\"\xbd\x01\n" +
 	"\x0fPremiumDeletion\x12\x1f\n" +
 	"\vcheckout_id\x18\x01 \x01(\tR\n" +
 	"checkoutId\x12\x1f\n" +
 	"\vcustomer_id\x18\x02 \x01(\tR\n" +
-	"customerId:R\x9a\xb5\x18N\b\xc9\b\x1a@to cancel subscriptions and delete cards at the payment provider0\x03@\x01J\x01\x01X\x012\xca\b\n" +
+	"customerId\x12\x14\n" +
+	"\x05spent\x18\x03 \x01(\x12R\x05spent:R\x9a\xb5\x18N\b\xc9\b\x1a@to cancel subscriptions and delete cards at the payment provider0\x03@\x01J\x01\x01X\x012\xca\b\n" +
 	"\aPremium\x12M\n" +
 	"\x03Get\x12\x1a.kith.v1.GetPremiumRequest\x1a\x1b.kith.v1.GetPremiumResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Z\n" +
 	"\tSubscribe\x12 .kith.v1.SubscribePremiumRequest\x1a!.kith.v1.SubscribePremiumResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12_\n" +

@@ -24,9 +24,12 @@ const (
 type AccountNoticeRequest_Kind int32
 
 const (
-	AccountNoticeRequest_KIND_UNSPECIFIED AccountNoticeRequest_Kind = 0
-	AccountNoticeRequest_INACTIVITY       AccountNoticeRequest_Kind = 1 // The account will be deleted at `at`.
-	AccountNoticeRequest_DISCLOSURE       AccountNoticeRequest_Kind = 2 // A disclosure of the user's data was approved at `at`.
+	AccountNoticeRequest_KIND_UNSPECIFIED    AccountNoticeRequest_Kind = 0
+	AccountNoticeRequest_INACTIVITY          AccountNoticeRequest_Kind = 1 // The account will be deleted at `at`.
+	AccountNoticeRequest_DISCLOSURE          AccountNoticeRequest_Kind = 2 // A disclosure of the user's data was approved at `at`.
+	AccountNoticeRequest_AD_REFUND           AccountNoticeRequest_Kind = 3
+	AccountNoticeRequest_SUBSCRIPTION_REFUND AccountNoticeRequest_Kind = 4 // The server has canceled a subscription. `returned` can be zero.
+	AccountNoticeRequest_PURCHASE_REFUND     AccountNoticeRequest_Kind = 5
 )
 
 // Enum value maps for AccountNoticeRequest_Kind.
@@ -35,11 +38,17 @@ var (
 		0: "KIND_UNSPECIFIED",
 		1: "INACTIVITY",
 		2: "DISCLOSURE",
+		3: "AD_REFUND",
+		4: "SUBSCRIPTION_REFUND",
+		5: "PURCHASE_REFUND",
 	}
 	AccountNoticeRequest_Kind_value = map[string]int32{
-		"KIND_UNSPECIFIED": 0,
-		"INACTIVITY":       1,
-		"DISCLOSURE":       2,
+		"KIND_UNSPECIFIED":    0,
+		"INACTIVITY":          1,
+		"DISCLOSURE":          2,
+		"AD_REFUND":           3,
+		"SUBSCRIPTION_REFUND": 4,
+		"PURCHASE_REFUND":     5,
 	}
 )
 
@@ -1583,11 +1592,15 @@ func (x *DeliverServiceMessageRequest) GetKind() AccountNoticeRequest_Kind {
 }
 
 type AccountNoticeRequest struct {
-	state         protoimpl.MessageState    `protogen:"open.v1"`
-	Kind          AccountNoticeRequest_Kind `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.AccountNoticeRequest_Kind" json:"kind,omitempty"`
-	At            int64                     `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                       // Unix milliseconds.
-	SendAt        int64                     `protobuf:"varint,3,opt,name=send_at,json=sendAt,proto3" json:"send_at,omitempty"` // The earliest time to send the notice, in Unix milliseconds.
-	CaseId        uint64                    `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	state  protoimpl.MessageState    `protogen:"open.v1"`
+	Kind   AccountNoticeRequest_Kind `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.AccountNoticeRequest_Kind" json:"kind,omitempty"`
+	At     int64                     `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                       // Unix milliseconds.
+	SendAt int64                     `protobuf:"varint,3,opt,name=send_at,json=sendAt,proto3" json:"send_at,omitempty"` // The earliest time to send the notice, in Unix milliseconds.
+	CaseId uint64                    `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	// The amounts of a refund, in the currency's minor units.
+	Charged       int64  `protobuf:"zigzag64,5,opt,name=charged,proto3" json:"charged,omitempty"`
+	Returned      int64  `protobuf:"zigzag64,6,opt,name=returned,proto3" json:"returned,omitempty"`
+	Currency      string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1648,6 +1661,27 @@ func (x *AccountNoticeRequest) GetCaseId() uint64 {
 		return x.CaseId
 	}
 	return 0
+}
+
+func (x *AccountNoticeRequest) GetCharged() int64 {
+	if x != nil {
+		return x.Charged
+	}
+	return 0
+}
+
+func (x *AccountNoticeRequest) GetReturned() int64 {
+	if x != nil {
+		return x.Returned
+	}
+	return 0
+}
+
+func (x *AccountNoticeRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
 }
 
 type StoreSecurityNoticeRequest struct {
@@ -2618,18 +2652,24 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
 	"\x04text\x18\x03 \x01(\v2\r.kith.v1.TextR\x04text\x12\x1a\n" +
 	"\bsecurity\x18\x04 \x01(\bR\bsecurity\x126\n" +
-	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xce\x01\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xdd\x02\n" +
 	"\x14AccountNoticeRequest\x126\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x17\n" +
 	"\asend_at\x18\x03 \x01(\x03R\x06sendAt\x12\x17\n" +
-	"\acase_id\x18\x04 \x01(\x04R\x06caseId\"<\n" +
+	"\acase_id\x18\x04 \x01(\x04R\x06caseId\x12\x18\n" +
+	"\acharged\x18\x05 \x01(\x12R\acharged\x12\x1a\n" +
+	"\breturned\x18\x06 \x01(\x12R\breturned\x12\x1a\n" +
+	"\bcurrency\x18\a \x01(\tR\bcurrency\"y\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
 	"INACTIVITY\x10\x01\x12\x0e\n" +
 	"\n" +
-	"DISCLOSURE\x10\x02\"x\n" +
+	"DISCLOSURE\x10\x02\x12\r\n" +
+	"\tAD_REFUND\x10\x03\x12\x17\n" +
+	"\x13SUBSCRIPTION_REFUND\x10\x04\x12\x13\n" +
+	"\x0fPURCHASE_REFUND\x10\x05\"x\n" +
 	"\x1aStoreSecurityNoticeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x126\n" +

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-// planPremium plans a grant, a subscription, and a deletion at the payment provider.
+// planPremium plans a grant, a subscription, and a deletion and a refund at the payment provider.
 func (d *driver) planPremium() {
 	who := d.signInCaller(d.pick(userIDs...))
 	until := d.w.core.Now().Add(time.Hour).UnixMilli()
@@ -16,6 +16,10 @@ func (d *driver) planPremium() {
 	d.planOwn(entity.KeyCaller(who.Tenant, "shop", ""), &pb.GrantPremiumRequest{UserId: who.User, Until: until})
 	d.planOwn(server, &pb.StorePremiumBillingRequest{User: who.Number, Billing: &pb.PremiumBilling{CustomerId: "cus_1", PaidUntil: until}})
 	d.planOwn(server, &pb.QueuePremiumDeletionRequest{Shard: 1, Deletion: &pb.PremiumDeletion{CustomerId: "cus_2"}})
+	key := &pb.ProviderKey{Key: "sk_test_1"}
+	d.planOwn(server, &pb.SaveBillingAccountRequest{Ledger: 2, Account: &pb.BillingAccount{Tenant: 1, Key: key}})
+	d.planOwn(server, &pb.QueueRefundRequest{Ledger: 2, Refund: &pb.Refund{Id: "cs_1", Keys: []*pb.ProviderKey{key}}})
+	d.planOwn(server, &pb.RecordRefundRequest{Ledger: 2, Id: "cs_1", Result: pb.RecordRefundRequest_DONE})
 }
 
 // planCampaign plans an ad campaign that is counted and hidden, and a new order.
@@ -27,6 +31,7 @@ func (d *driver) planCampaign() {
 	d.planOwn(server, &pb.AddCampaignCountsRequest{Entries: []*pb.AddCampaignCountsRequest_Entry{{Id: 1, Counts: &pb.CampaignCounts{Views: 1}}}})
 	d.planOwn(who, &pb.HideSponsoredRequest{Message: &pb.SponsoredMessage{CampaignId: 1, EndsAt: until}})
 	d.planOwn(who, &pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix(), PhoneNumber: 31612345678})
+	d.planOwn(server, &pb.AddAudienceMatchesRequest{List: 3, Users: []uint64{who.Number}, Join: &pb.JoinAudienceRequest{CampaignId: 2, Until: until}})
 	ad := &pb.Ad{Advertiser: "Shop", Text: "Sale", Url: "https://example.com", AudienceOnly: true}
 	d.planOwn(who, &pb.CreateAdRequest{Ad: ad, MaxViewers: 100})
 	for _, id := range userIDs {

@@ -280,7 +280,7 @@ func (p *printer) at(name string, ms int64) string {
 	switch {
 	case ms == 0:
 		return ""
-	case p.start.IsZero(), name == "price", name == "budget", name == "spent":
+	case p.start.IsZero(), slices.Contains([]string{"price", "budget", "spent", "held", "charged", "returned", "returning"}, string(name)):
 		return fmt.Sprintf(" %s:%d", name, ms)
 	}
 	return fmt.Sprintf(" %s:%v", name, time.UnixMilli(ms).Sub(p.start))

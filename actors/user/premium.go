@@ -57,8 +57,12 @@ func DeleteAtProvider(tx *entity.Tx, billing *pb.PremiumBilling) bool {
 	if billing.GetCheckoutId() == "" && billing.GetCustomerId() == "" {
 		return false
 	}
-	shard := entity.Name(tx.Self().Tenant, fmt.Sprint("premium deletions ", tx.Self().ID%deletionShards))
-	deletion := &pb.PremiumDeletion{CheckoutId: billing.CheckoutId, CustomerId: billing.CustomerId}
-	tx.Tell(shard, &pb.QueuePremiumDeletionRequest{Shard: shard.ID, Deletion: deletion})
+	QueueProviderDeletion(tx, &pb.PremiumDeletion{CheckoutId: billing.CheckoutId, CustomerId: billing.CustomerId})
 	return true
+}
+
+// QueueProviderDeletion hands a checkout or a customer to a queue that outlives the user's account.
+func QueueProviderDeletion(tx *entity.Tx, deletion *pb.PremiumDeletion) {
+	shard := entity.Name(tx.Self().Tenant, fmt.Sprint("premium deletions ", tx.Self().ID%deletionShards))
+	tx.Tell(shard, &pb.QueuePremiumDeletionRequest{Shard: shard.ID, Deletion: deletion})
 }

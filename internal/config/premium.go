@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"kith/actors/conversation"
 	"kith/actors/policy"
@@ -17,6 +18,8 @@ func (c Config) PremiumAccount(tenant string) payment.Account {
 	case c.Rehearsal:
 	case c.IsPortalTenant(tenant) && c.Platform.StripeSecret != "":
 		return payment.Account{Key: c.Platform.StripeSecret, WebhookSecret: c.Platform.WebhookSecret}
+	case strings.HasPrefix(p.StripeSecret, "sk_test_fake") && c.Payments.FakeURL != "": // As for bots. A stored tenant needs a key.
+		return payment.FakeAccount(c.Payments.FakeURL, strings.TrimPrefix(p.StripeSecret, "sk_test_"))
 	case p.StripeSecret != "":
 		return payment.Account{Key: p.StripeSecret, WebhookSecret: p.WebhookSecret}
 	case (p.Price > 0 || c.Tenants[tenant].sellsAds() || c.IsPortalTenant(tenant)) && c.Payments.FakeURL != "":

@@ -139,6 +139,7 @@ func (s *site) chapters() []chapter {
 		{"App guides: billing", []page{
 			guide("payments", "Sell goods through a bot, with Stripe's hosted checkout."),
 			guide("premium", "Sell a subscription with higher limits and no ads."),
+			guide("refunds", "Learn when Kith cancels a subscription or returns money."),
 			guide("sponsored-messages", "Show ads in large public channels."),
 		}},
 		{"App guides: platform", []page{

@@ -8,6 +8,7 @@ package payment
 import (
 	"context"
 	"errors"
+	"iter"
 	"time"
 )
 
@@ -28,6 +29,24 @@ type Provider interface {
 	Subscription(ctx context.Context, id string) (*Subscription, error)
 	// SetRenewal sets whether a subscription renews at the end of its period.
 	SetRenewal(ctx context.Context, subscriptionID string, renews bool) (*Subscription, error)
+
+	// CancelSubscription ends a subscription immediately, without a refund.
+	CancelSubscription(ctx context.Context, id string) error
+	// LastPeriod returns the latest period of a subscription that was charged, or nil.
+	LastPeriod(ctx context.Context, subscriptionID string) (*Period, error)
+
+	// Refund returns as much of a payment as is needed for its refunds to add up to total. Refunds that failed
+	// do not count.
+	Refund(ctx context.Context, paymentID, currency string, total int64) (Refunded, error)
+
+	// Checkouts lists the account's completed checkouts that were created at or after since, whoever created them.
+	Checkouts(ctx context.Context, since time.Time) iter.Seq2[*Checkout, error]
+	// Subscriptions lists the account's subscriptions that are not canceled, whoever created them.
+	Subscriptions(ctx context.Context) iter.Seq2[*Subscription, error]
+	// MarkPayment stores the Owner and the Spent amount of a checkout with its payment.
+	MarkPayment(ctx context.Context, paymentID, owner string, spent int64) error
+	// MarkSubscription stores the Owner of a subscription.
+	MarkSubscription(ctx context.Context, id, owner string) error
 
 	// CreateCustomer returns the ID of a new customer, which has no personal data yet.
 	CreateCustomer(ctx context.Context, idempotencyKey string) (string, error)
@@ -67,6 +86,8 @@ type CheckoutRequest struct {
 	IdempotencyKey string
 	// Reference identifies the purchase in checkouts, subscriptions and events. At most 200 characters.
 	Reference string
+	// Owner identifies the server and the tenant among all users of the account. Optional.
+	Owner string
 
 	Title    string
 	Currency string // ISO 4217, in uppercase
@@ -100,8 +121,11 @@ type Checkout struct {
 	URL       string // set while the status is Open
 	Status    Status
 	Reference string
+	Owner     string
 	Currency  string
 	Amount    int64
+	Spent     int64 // from MarkPayment
+	Refunded  int64 // set only by Checkouts
 
 	// The provider's IDs. Each is empty until the object exists.
 	Payment, Subscription, Customer string
@@ -109,7 +133,7 @@ type Checkout struct {
 
 // A Subscription is a recurring payment.
 type Subscription struct {
-	ID, Reference, Customer string
+	ID, Reference, Owner, Customer string
 
 	Currency  string
 	Amount    int64 // per period
@@ -117,6 +141,30 @@ type Subscription struct {
 	Active    bool // the current period is paid for
 	Ended     bool // final; if neither Active nor Ended, the provider is retrying a failed payment
 	Renews    bool
+}
+
+// A Period is a paid period of a subscription.
+type Period struct {
+	Payment    string // the provider's ID
+	Currency   string
+	Amount     int64
+	Start, End time.Time
+}
+
+// Unused returns the price of the part of the period after from, rounded up.
+func (p *Period) Unused(from time.Time) int64 {
+	length := p.End.Unix() - p.Start.Unix()
+	left := min(length, p.End.Unix()-from.Unix())
+	if left <= 0 {
+		return 0
+	}
+	return (p.Amount*left + length - 1) / length
+}
+
+// Refunded holds the totals of a payment's refunds.
+type Refunded struct {
+	Done    int64
+	Pending int64 // accepted by the provider, but not yet sent to the bank
 }
 
 // An Event reports that an object may have changed. Events can be repeated, reordered or lost, so they

@@ -44,6 +44,9 @@ func (p stripeProvider) CreateCheckout(ctx context.Context, req CheckoutRequest)
 		ProductData: &stripe.CheckoutSessionCreateLineItemPriceDataProductDataParams{Name: &req.Title},
 	}
 	metadata := map[string]string{referenceKey: req.Reference}
+	if req.Owner != "" {
+		metadata[ownerKey] = req.Owner
+	}
 	if p.account.WebhookSecret == FakeWebhookSecret {
 		metadata["webhook_url"] = req.WebhookURL
 	}
@@ -192,7 +195,7 @@ func (p stripeProvider) VerifyEvent(body []byte, signature string) (Event, error
 }
 
 func checkoutOf(s *stripe.CheckoutSession) *Checkout {
-	c := &Checkout{ID: s.ID, URL: s.URL, Status: Open, Reference: s.Metadata[referenceKey]}
+	c := &Checkout{ID: s.ID, URL: s.URL, Status: Open, Reference: s.Metadata[referenceKey], Owner: s.Metadata[ownerKey]}
 	c.Currency, c.Amount = fromStripeAmount(s.Currency, s.AmountTotal)
 	if s.Customer != nil {
 		c.Customer = s.Customer.ID
@@ -206,6 +209,7 @@ func checkoutOf(s *stripe.CheckoutSession) *Checkout {
 		c.Subscription = s.Subscription.ID
 	case s.PaymentIntent != nil:
 		c.Payment = s.PaymentIntent.ID
+		c.addPaymentMarks(s.PaymentIntent)
 		c.Currency, c.Amount = fromStripeAmount(s.PaymentIntent.Currency, s.PaymentIntent.Amount)
 		switch s.PaymentIntent.Status {
 		case stripe.PaymentIntentStatusRequiresCapture:
@@ -221,7 +225,7 @@ func checkoutOf(s *stripe.CheckoutSession) *Checkout {
 
 func subscriptionOf(s *stripe.Subscription) *Subscription {
 	out := &Subscription{
-		ID: s.ID, Reference: s.Metadata[referenceKey],
+		ID: s.ID, Reference: s.Metadata[referenceKey], Owner: s.Metadata[ownerKey],
 		Active: s.Status == stripe.SubscriptionStatusActive || s.Status == stripe.SubscriptionStatusTrialing,
 		Ended:  s.Status == stripe.SubscriptionStatusCanceled || s.Status == stripe.SubscriptionStatusIncompleteExpired,
 	}

@@ -32,6 +32,7 @@ func TestStripeMock_AcceptsEveryRequest(t *testing.T) {
 	provider := payment.New(payment.FakeAccount(front.URL, "123"), nil)
 	testPayments(t, provider)
 	testSubscription(t, provider)
+	testRefunds(t, provider)
 
 	if validate(http.MethodPost, mock+"/v1/checkout/sessions", "payment_intent_data[capture_method]=later") == nil {
 		t.Error("stripe-mock accepted an invalid request")

@@ -112,6 +112,99 @@ func testSubscription(t *testing.T, p payment.Provider) {
 	}
 }
 
+func TestProvider_Refunds(t *testing.T) {
+	server, provider := startFake(t)
+	testRefunds(t, provider)
+	if got := server.Totals(); got.Refunded != 250_000 || got.Subscriptions != 0 {
+		t.Errorf("Totals = %+v, want 250,000 refunded and no subscription", got)
+	}
+}
+
+// testRefunds refunds a quarter of a payment and all of a subscription, and repeats each request.
+func testRefunds(t *testing.T, p payment.Provider) {
+	for _, interval := range []string{"", "month"} {
+		req := shirt
+		req.Owner = "server"
+		req.Interval = interval
+		page, err := p.CreateCheckout(t.Context(), req)
+		must(t, err)
+		must(t, fake.Pay(page.URL))
+		paid, err := p.Capture(t.Context(), page.ID)
+		must(t, err)
+		id, amount := paid.Payment, int64(500)
+		if interval == "" {
+			must(t, p.MarkPayment(t.Context(), id, req.Owner, 1500))
+		} else {
+			must(t, p.MarkSubscription(t.Context(), paid.Subscription, req.Owner))
+			must(t, p.CancelSubscription(t.Context(), paid.Subscription))
+			must(t, p.CancelSubscription(t.Context(), paid.Subscription))
+			period, err := p.LastPeriod(t.Context(), paid.Subscription)
+			must(t, err)
+			id, amount = period.Payment, period.Unused(time.Time{})
+		}
+		for range 2 {
+			if got, err := p.Refund(t.Context(), id, req.Currency, amount); err != nil || got.Done != amount {
+				t.Errorf("Refund = %+v, %v; want %d", got, err, amount)
+			}
+		}
+		if _, err := p.Refund(t.Context(), id, req.Currency, req.Amount+1); !errors.Is(err, payment.ErrRejected) {
+			t.Errorf("refunding more than the charge: %v, want ErrRejected", err)
+		}
+	}
+	for s, err := range p.Subscriptions(t.Context()) {
+		t.Errorf("Subscriptions has %+v, %v; want none", s, err)
+	}
+	for c, err := range p.Checkouts(t.Context(), time.Now().Add(-time.Hour)) {
+		must(t, err)
+		if c.Owner == "server" && c.Payment != "" && (c.Spent != 1500 || c.Refunded != 500) {
+			t.Errorf("the listed payment = %+v, want 1500 spent and 500 refunded", c)
+		}
+	}
+}
+
+func TestProvider_PendingRefundIsNotRepeated(t *testing.T) {
+	server, provider := startFake(t)
+	page, err := provider.CreateCheckout(t.Context(), shirt)
+	must(t, err)
+	must(t, fake.Pay(page.URL))
+	paid, err := provider.Capture(t.Context(), page.ID)
+	must(t, err)
+	server.SetRefundStatus("pending")
+	for range 2 {
+		server.ExpireIdempotencyKeys()
+		if got, err := provider.Refund(t.Context(), paid.Payment, "ISK", 500); err != nil || got != (payment.Refunded{Pending: 500}) {
+			t.Errorf("Refund = %+v, %v; want 500 pending", got, err)
+		}
+	}
+	if got := server.Totals().Refunded; got != 50_000 {
+		t.Errorf("Refunded = %d, want 50000", got)
+	}
+}
+
+func TestProvider_ListsEveryPage(t *testing.T) {
+	const count = 101
+	_, provider := startFake(t)
+	req := shirt
+	req.Interval = "month"
+	for range count {
+		page, err := provider.CreateCheckout(t.Context(), req)
+		must(t, err)
+		must(t, fake.Pay(page.URL))
+	}
+	seen := map[string]bool{}
+	for s, err := range provider.Subscriptions(t.Context()) {
+		must(t, err)
+		seen[s.ID] = true
+	}
+	for c, err := range provider.Checkouts(t.Context(), time.Time{}) {
+		must(t, err)
+		seen[c.ID] = true
+	}
+	if len(seen) != 2*count {
+		t.Errorf("the lists have %d objects, want %d", len(seen), 2*count)
+	}
+}
+
 func TestProvider_VerifyEvent(t *testing.T) {
 	body := []byte(`{"api_version":"2019-03-14","data":{"object":{"object":"checkout.session","metadata":{"kith_reference":"order-1"}}}}`)
 	for name, test := range map[string]struct {

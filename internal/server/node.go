@@ -46,6 +46,7 @@ import (
 	"kith/internal/service/metering"
 	"kith/internal/service/premium"
 	"kith/internal/service/push"
+	"kith/internal/service/reconciler"
 	"kith/internal/service/signin"
 	"kith/internal/service/sponsored"
 	"kith/internal/service/translate"
@@ -93,6 +94,7 @@ type Node struct {
 	tenantsMu     sync.Mutex // serializes UpdateStoredTenants; guards policies
 	policies      config.PolicyLoader
 	premium       *premium.Service
+	reconciler    *reconciler.Reconciler
 	outbound      *outbound.Pool
 	storedTenants []string // tenants that were configured or had data at startup
 

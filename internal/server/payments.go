@@ -16,7 +16,7 @@ func (n *Node) paymentService() service {
 	return service{
 		Open: func() error {
 			s = payments.New(payments.Deps{
-				Registry: n.registry, Node: n.Host, Pool: n.outbound, Log: n.Log,
+				Registry: n.registry, Node: n.Host, Pool: n.outbound, Log: n.Log, Reconciler: n.reconciler,
 				PublicURL: n.baseURL, FakeURL: n.Config.Payments.FakeURL, Rehearsal: n.Config.Rehearsal,
 			})
 			return nil

@@ -2,9 +2,7 @@ package server
 
 import (
 	"kith/actors/host"
-	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
-	"kith/internal/payment"
 	"kith/internal/service/premium"
 )
 
@@ -12,8 +10,8 @@ func (n *Node) premiumService() service {
 	return service{
 		Open: func() error {
 			n.premium = premium.New(premium.Deps{
-				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Pool: n.outbound, Log: n.Log, Mutant: n.Config.Mutant,
-				Account: func(t *tenancy.Tenant) payment.Account { return n.configOf(t).PremiumAccount(t.Name) },
+				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Log: n.Log, Mutant: n.Config.Mutant,
+				Reconciler: n.reconciler,
 			})
 			return nil
 		},

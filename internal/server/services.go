@@ -70,6 +70,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Consumers: n.auditConsumers},
 		n.fileService(),
 		n.holdService(),
+		n.reconcilerService(),
 		n.paymentService(),
 		n.pushService(),
 		n.mailerService(),

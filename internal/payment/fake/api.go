@@ -3,6 +3,7 @@ package fake
 import (
 	"crypto/rand"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -40,6 +41,13 @@ func (s *Server) mountAPI() {
 		"POST /v1/payment_intents/{id}/cancel":   s.withSession("pi_", settlePayment),
 		"GET /v1/subscriptions/{id}":             s.withSession("sub_", getSubscription),
 		"POST /v1/subscriptions/{id}":            s.withSession("sub_", s.updateSubscription),
+		"DELETE /v1/subscriptions/{id}":          s.withSession("sub_", s.cancelSubscription),
+		"POST /v1/payment_intents/{id}":          s.withSession("pi_", updatePayment),
+		"GET /v1/checkout/sessions":              s.listSessions,
+		"GET /v1/subscriptions":                  s.listSubscriptions,
+		"GET /v1/invoices":                       s.listInvoices,
+		"GET /v1/refunds":                        s.listRefunds,
+		"POST /v1/refunds":                       s.createRefund,
 		"POST /v1/customers":                     s.createCustomer,
 		"DELETE /v1/customers/{id}":              s.deleteCustomer,
 	} {
@@ -128,24 +136,50 @@ func (s *Server) createSession(r *http.Request) reply {
 	c := &session{
 		id: id, account: accountOf(r), pageURL: "http://" + r.Host + "/pay/" + id, returnURL: get("success_url"),
 		title: get(price + "[product_data][name]"), currency: get(price + "[currency]"), amount: amount,
-		interval: get(price + "[recurring][interval]"), customer: get("customer"), metadata: map[string]string{},
+		interval: get(price + "[recurring][interval]"), customer: get("customer"),
 		manualCapture: get("payment_intent_data[capture_method]") == "manual", status: "open",
+		number: len(s.sessions), created: s.Now(),
 	}
-	for name := range r.Form {
-		if key, found := strings.CutPrefix(name, "metadata["); found {
-			c.metadata[strings.TrimSuffix(key, "]")] = get(name)
-		}
-	}
+	c.metadata = withMetadata(nil, r, "metadata[")
+	c.paymentMetadata = withMetadata(nil, r, "payment_intent_data[metadata][")
+	c.subscriptionMetadata = withMetadata(nil, r, "subscription_data[metadata][")
 	s.sessions[id] = c
 	return ok(c.sessionJSON())
 }
 
-func getSession(r *http.Request, c *session) reply {
-	body := c.sessionJSON()
-	if c.paymentStatus != "" && r.Form.Get("expand[0]") == "payment_intent" {
-		body["payment_intent"] = c.paymentJSON()
+// withMetadata returns a copy of old with the request's parameters that start with prefix. An empty value removes a key.
+func withMetadata(old map[string]string, r *http.Request, prefix string) map[string]string {
+	merged := map[string]string{}
+	maps.Copy(merged, old)
+	for name := range r.Form {
+		if key, found := strings.CutPrefix(name, prefix); found {
+			merged[strings.TrimSuffix(key, "]")] = r.Form.Get(name)
+		}
 	}
-	return ok(body)
+	maps.DeleteFunc(merged, func(_, value string) bool { return value == "" })
+	return merged
+}
+
+func getSession(r *http.Request, c *session) reply {
+	return ok(c.expandedJSON(r.Form.Get("expand[0]")))
+}
+
+// expandedJSON returns the session, with the objects on the path expand instead of their IDs.
+func (c *session) expandedJSON(expand string) object {
+	body := c.sessionJSON()
+	if c.paymentStatus != "" && strings.HasPrefix(expand, "payment_intent") {
+		intent := c.paymentJSON()
+		if expand == "payment_intent.latest_charge" && len(c.charges) > 0 {
+			intent["latest_charge"] = object{"id": "ch_" + c.id, "object": "charge", "amount_refunded": c.charges[0].refunded()}
+		}
+		body["payment_intent"] = intent
+	}
+	return body
+}
+
+func updatePayment(r *http.Request, c *session) reply {
+	c.paymentMetadata = withMetadata(c.paymentMetadata, r, "metadata[")
+	return ok(c.paymentJSON())
 }
 
 func (s *Server) expireSession(_ *http.Request, c *session) reply {
@@ -165,7 +199,7 @@ func settlePayment(r *http.Request, c *session) reply {
 	c.paymentStatus = "canceled"
 	if strings.HasSuffix(r.URL.Path, "/capture") {
 		c.paymentStatus = "succeeded"
-		c.charges = 1
+		c.charges = []*charge{{id: c.id}}
 	}
 	return ok(c.paymentJSON())
 }
@@ -176,8 +210,20 @@ func (s *Server) updateSubscription(r *http.Request, c *session) reply {
 	if !c.isSubscribed() {
 		return failure(http.StatusBadRequest, "status_transition_invalid")
 	}
-	c.cancelAtPeriodEnd = r.Form.Get("cancel_at_period_end") == "true"
+	if r.Form.Has("cancel_at_period_end") {
+		c.cancelAtPeriodEnd = r.Form.Get("cancel_at_period_end") == "true"
+	}
+	c.subscriptionMetadata = withMetadata(c.subscriptionMetadata, r, "metadata[")
 	s.emit(c, "customer.subscription.updated", c.subscriptionJSON())
+	return ok(c.subscriptionJSON())
+}
+
+// cancelSubscription refunds nothing. A canceled subscription can still be fetched, but not canceled again.
+func (s *Server) cancelSubscription(_ *http.Request, c *session) reply {
+	if !c.isSubscribed() {
+		return failure(http.StatusNotFound, "resource_missing")
+	}
+	s.endSubscription(c)
 	return ok(c.subscriptionJSON())
 }
 
@@ -209,7 +255,7 @@ func (s *Server) hasCustomer(r *http.Request, id string) bool {
 func (c *session) sessionJSON() object {
 	o := object{
 		"id": "cs_" + c.id, "object": "checkout.session", "status": c.status,
-		"currency": c.currency, "amount_total": c.amount, "metadata": c.metadata,
+		"currency": c.currency, "amount_total": c.amount, "metadata": c.metadata, "created": c.created.Unix(),
 	}
 	if c.customer != "" {
 		o["customer"] = c.customer
@@ -226,13 +272,16 @@ func (c *session) sessionJSON() object {
 }
 
 func (c *session) paymentJSON() object {
-	return object{"id": "pi_" + c.id, "object": "payment_intent", "status": c.paymentStatus, "currency": c.currency, "amount": c.amount}
+	return object{
+		"id": "pi_" + c.id, "object": "payment_intent", "status": c.paymentStatus, "currency": c.currency, "amount": c.amount,
+		"metadata": c.paymentMetadata,
+	}
 }
 
 func (c *session) subscriptionJSON() object {
 	item := object{"current_period_end": c.periodEnd.Unix(), "price": object{"currency": c.currency, "unit_amount": c.amount}}
 	return object{
 		"id": "sub_" + c.id, "object": "subscription", "status": c.subscriptionStatus, "customer": c.customer,
-		"cancel_at_period_end": c.cancelAtPeriodEnd, "metadata": c.metadata, "items": object{"data": []object{item}},
+		"cancel_at_period_end": c.cancelAtPeriodEnd, "metadata": c.subscriptionMetadata, "items": object{"data": []object{item}},
 	}
 }

@@ -5,6 +5,7 @@ package fake
 
 import (
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -13,9 +14,12 @@ import (
 // maxObjects limits the number of checkouts and of customers, which stay in memory.
 const maxObjects = 100_000
 
+// maxRefunds limits the refunds of one charge.
+const maxRefunds = 1000
+
 // A Server is the provider's HTTP handler. Serve it only on loopback.
 type Server struct {
-	// Now returns the time at which subscriptions start. Change it only before the first request.
+	// Now returns the time at which checkouts and subscriptions start. Change it only before the first request.
 	Now func() time.Time
 
 	mux http.ServeMux
@@ -27,6 +31,8 @@ type Server struct {
 	holding   bool
 	held      []Event
 	intercept func(*http.Request) Fault
+
+	refundStatus string // of new refunds
 }
 
 // A session is a Checkout Session with its payment or subscription. Their IDs differ only in the prefix.
@@ -36,13 +42,18 @@ type session struct {
 	amount                              int64
 	metadata                            map[string]string
 	manualCapture                       bool
+	number                              int // in the order of creation
+	created                             time.Time
+
+	paymentMetadata      map[string]string
+	subscriptionMetadata map[string]string
 
 	status             string // open, complete or expired
 	paymentStatus      string // empty, requires_capture, succeeded or canceled
 	subscriptionStatus string // empty, active, past_due or canceled
 	periodEnd          time.Time
 	cancelAtPeriodEnd  bool
-	charges            int
+	charges            []*charge // oldest first
 }
 
 type customer struct {
@@ -53,6 +64,7 @@ type customer struct {
 // New returns a provider without any data.
 func New() *Server {
 	s := &Server{Now: time.Now, sessions: map[string]*session{}, customers: map[string]*customer{}, replies: map[string]savedReply{}}
+	s.refundStatus = "succeeded"
 	s.mountAPI()
 	s.mux.HandleFunc("GET /pay/{id}", s.servePage)
 	s.mux.HandleFunc("POST /pay/{id}", s.servePage)
@@ -68,6 +80,7 @@ type Totals struct {
 	Holds         int   // authorizations that are neither captured nor released
 	Charges       int   // captured payments and paid subscription periods
 	Charged       int64 // the sum of the charges
+	Refunded      int64 // the sum of the refunds that have not failed
 	Subscriptions int   // excludes canceled subscriptions
 	Customers     int
 }
@@ -78,8 +91,11 @@ func (s *Server) Totals() Totals {
 	defer s.mu.Unlock()
 	t := Totals{Customers: len(s.customers)}
 	for _, c := range s.sessions {
-		t.Charges += c.charges
-		t.Charged += int64(c.charges) * c.amount
+		for _, ch := range c.charges {
+			t.Charges++
+			t.Charged += c.amount
+			t.Refunded += ch.refunded()
+		}
 		switch {
 		case c.status == "open":
 			t.Open++
@@ -150,6 +166,6 @@ func (c *session) startPeriod(start time.Time, paid bool) {
 	c.subscriptionStatus = "past_due"
 	if paid {
 		c.subscriptionStatus = "active"
-		c.charges++
+		c.charges = append(c.charges, &charge{id: fmt.Sprint(c.id, "_", len(c.charges)), start: start, end: c.periodEnd})
 	}
 }

@@ -97,7 +97,7 @@ func (s *Server) complete(c *session) {
 		c.paymentStatus = "requires_capture"
 	default:
 		c.paymentStatus = "succeeded"
-		c.charges = 1
+		c.charges = []*charge{{id: c.id}}
 	}
 	s.emit(c, "checkout.session.completed", c.sessionJSON())
 }

@@ -95,7 +95,7 @@ func renderOrderUpdate(v *view, u *pb.BotUpdate) (*Update, error) {
 		}, nil
 	case u.Kind == pb.BotUpdate_PRE_CHECKOUT_QUERY && order.State == pb.Order_AWAITING_APPROVAL:
 		return &Update{PreCheckoutQuery: &PreCheckoutQuery{ID: u.QueryId, From: buyer, Purchase: p}}, nil
-	case u.Kind == pb.BotUpdate_SUCCESSFUL_PAYMENT:
+	case u.Kind == pb.BotUpdate_SUCCESSFUL_PAYMENT && order.State == pb.Order_PAID:
 		return &Update{Message: &Message{
 			MessageID: int64(u.Seq), From: buyer, Date: u.At / 1000,
 			Chat:              &Chat{ID: buyer.ID, Type: "private", FirstName: buyer.FirstName, LastName: buyer.LastName, Username: buyer.Username},

@@ -43,13 +43,8 @@ func (s *Service) runJob(e entity.JournalEntry) error {
 	if err != nil || job.Action == pb.PaymentJob_NONE {
 		return err
 	}
-	var result proto.Message
-	for _, account := range job.Accounts {
-		if result, err = send(ctx, s.provider(e.Ref.Tenant, account), e.Ref.ID, job); !errors.Is(err, payment.ErrRejected) {
-			break
-		}
-	}
-	if err != nil {
+	result, err := s.perform(ctx, e.Ref, job)
+	if err != nil || result == nil {
 		return err
 	}
 	if job.UserId != "" {
@@ -57,6 +52,38 @@ func (s *Service) runJob(e entity.JournalEntry) error {
 	}
 	_, err = call[proto.Message](ctx, s, caller, result)
 	return err
+}
+
+// perform returns the command that reports a job's result to the wallet, or nil if there is no result yet.
+func (s *Service) perform(ctx context.Context, wallet entity.Ref, job *pb.PaymentJob) (result proto.Message, err error) {
+	if job.Action == pb.PaymentJob_REFUND {
+		return s.refund(ctx, wallet, job)
+	}
+	for _, account := range job.Accounts {
+		if result, err = send(ctx, s.provider(wallet.Tenant, account), wallet.ID, job); !errors.Is(err, payment.ErrRejected) {
+			break
+		}
+	}
+	return result, err
+}
+
+func (s *Service) refund(ctx context.Context, wallet entity.Ref, job *pb.PaymentJob) (proto.Message, error) {
+	refund := &pb.Refund{Id: job.ObjectId, Product: pb.Refund_PURCHASE, Tenant: uint32(wallet.Tenant), Unrecorded: job.Unrecorded}
+	if job.UserId != "" && !job.Unrecorded {
+		refund.Payer = entity.User(wallet.Tenant, job.UserId).ID
+	}
+	for _, account := range job.Accounts {
+		refund.Keys = append(refund.Keys, &pb.ProviderKey{Key: account.Key, Fake: account.Fake})
+	}
+	refund, err := s.Reconciler.Return(ctx, refund)
+	if err != nil || refund.DoneAt == 0 {
+		return nil, err
+	}
+	report := &pb.ReportPaymentRequest{Wallet: wallet.ID, OrderId: job.Subject.OrderId, Status: pb.ReportPaymentRequest_REFUNDED}
+	if refund.Charged == 0 {
+		report.Status = pb.ReportPaymentRequest_CANCELED
+	}
+	return report, nil
 }
 
 // send performs a job, and returns the command that reports its result to the wallet.

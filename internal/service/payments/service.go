@@ -20,6 +20,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/outbound"
 	"kith/internal/payment"
+	"kith/internal/service/reconciler"
 	"kith/internal/workgroup"
 )
 
@@ -32,6 +33,8 @@ type Deps struct {
 	Node     invoke.Submitter
 	Pool     *outbound.Pool
 	Log      *slog.Logger
+	// Reconciler sends all refunds.
+	Reconciler *reconciler.Reconciler
 	// PublicURL returns a tenant's base URL, without a trailing slash.
 	PublicURL func(entity.Tenant) string
 	// FakeURL is the address of the fake provider, or empty.

@@ -16,7 +16,8 @@ import (
 // adReference identifies an ad's payment in the provider's records, by the advertiser's number and the campaign.
 const adReference = "ad:%d:%d"
 
-// AdConsumer returns the journal consumer "ads", which charges approved ads and releases the holds of rejected ones.
+// AdConsumer returns the journal consumer "ads", which charges approved ads, releases the holds of rejected ones, and
+// refunds those that have ended.
 func (s *Service) AdConsumer() host.Consumer { return adConsumer{s} }
 
 type adConsumer struct{ *Service }
@@ -54,7 +55,7 @@ func (op *operation) payAd(caller entity.Caller, id uint64, origin string) (*pb.
 			continue
 		}
 		base := strings.TrimRight(op.PublicURL(op.tenant.Name), "/")
-		checkout, err := op.provider.CreateCheckout(op.ctx, payment.CheckoutRequest{
+		checkout, err := op.sell(payment.CheckoutRequest{
 			Reference: fmt.Sprintf(adReference, caller.Number, id), Title: "Ad campaign", Amount: order.Budget, Currency: order.Currency,
 			ReturnURL: returnOrigin(base, origin) + "/#/settings/ads", WebhookURL: base + webhookPath + op.tenant.Name,
 		})
@@ -72,23 +73,37 @@ func (op *operation) payAd(caller entity.Caller, id uint64, origin string) (*pb.
 	return nil, errTooManyPremiumRequests
 }
 
-// settleAds calls settleAd for each of a user's pending payments.
+// settleAds calls settleAd for each of a user's orders, except those that have ended and are settled.
 func (op *operation) settleAds(user uint64) error {
-	pending, err := call[*pb.PendingAdPaymentsResponse](op, &pb.PendingAdPaymentsRequest{User: user})
+	pending, err := call[*pb.PendingAdPaymentsResponse](op, &pb.PendingAdPaymentsRequest{User: user, Paid: true})
 	for _, order := range pending.GetOrders() {
+		if order.Ended && order.Returned > 0 && spentOf(order)+order.Returned >= order.Budget {
+			continue
+		}
 		_, orderErr := op.settleAd(user, order)
 		err = errors.Join(err, orderErr)
 	}
 	return err
 }
 
-// settleAd fetches an order's checkout, charges or releases its hold if staff have decided, and stores the result.
 func (op *operation) settleAd(user uint64, order *pb.AdOrder) (*payment.Checkout, error) {
 	checkout, err := op.provider.Checkout(op.ctx, order.CheckoutId)
+	if err != nil {
+		return nil, err
+	}
+	return op.applyAdCheckout(user, order, checkout)
+}
+
+// applyAdCheckout charges or releases an order's hold if staff have decided, or refunds an order that has ended. It stores
+// the result.
+func (op *operation) applyAdCheckout(user uint64, order *pb.AdOrder, checkout *payment.Checkout) (_ *payment.Checkout, err error) {
 	switch {
-	case err != nil || checkout.Status != payment.Authorized:
+	case checkout.Status == payment.Paid:
+		err = op.settlePaidAd(user, order, checkout)
+	case checkout.Status != payment.Authorized:
 	case order.Review == pb.AdOrder_REJECTED || checkout.Amount != order.Budget || checkout.Currency != order.Currency:
 		checkout, err = op.provider.Cancel(op.ctx, order.CheckoutId)
+	case order.Suspended: // The ad would not run.
 	case order.Review == pb.AdOrder_APPROVED && order.Payment == pb.AdOrder_AUTHORIZED: // The order can no longer be edited.
 		checkout, err = op.provider.Capture(op.ctx, order.CheckoutId)
 	}
@@ -99,8 +114,43 @@ func (op *operation) settleAd(user uint64, order *pb.AdOrder) (*payment.Checkout
 	return checkout, err
 }
 
+// settlePaidAd copies the spent amount to the provider, where it outlives the order, and refunds the rest if the order has
+// ended. It updates checkout.Refunded.
+func (op *operation) settlePaidAd(user uint64, order *pb.AdOrder, checkout *payment.Checkout) error {
+	spent := spentOf(order)
+	if order.Ended && spent < order.Budget {
+		refund := op.newRefund(pb.Refund_AD, checkout.ID, user)
+		refund.Spent = spent
+		refund, err := op.Reconciler.Return(op.ctx, refund)
+		checkout.Refunded = refund.GetReturned()
+		if err != nil || checkout.Owner != "" {
+			return err
+		}
+	}
+	if spent > checkout.Spent || checkout.Owner == "" {
+		return op.provider.MarkPayment(op.ctx, checkout.Payment, op.owner(), max(spent, checkout.Spent))
+	}
+	return nil
+}
+
+func spentOf(order *pb.AdOrder) int64 {
+	return order.Budget * int64(order.Viewers) / int64(order.MaxViewers)
+}
+
+// refundDeletedAd returns the unspent part of a checkout whose order is gone, if it has paid for an ad.
+func (op *operation) refundDeletedAd(checkout *payment.Checkout, spent int64) error {
+	var user, campaign uint64
+	if n, _ := fmt.Sscanf(checkout.Reference, adReference, &user, &campaign); n == 0 || checkout.Status != payment.Paid {
+		return nil
+	}
+	refund := op.newRefund(pb.Refund_AD, checkout.ID, user)
+	refund.Spent = spent
+	_, err := op.Reconciler.Return(op.ctx, refund)
+	return err
+}
+
 func (op *operation) recordAdPayment(user, id uint64, checkout *payment.Checkout) (stored bool, err error) {
-	req := &pb.RecordAdPaymentRequest{User: user, CampaignId: id, CheckoutId: checkout.ID}
+	req := &pb.RecordAdPaymentRequest{User: user, CampaignId: id, CheckoutId: checkout.ID, Returned: checkout.Refunded}
 	switch checkout.Status {
 	case payment.Open:
 		req.Payment = pb.AdOrder_AWAITING_CHECKOUT

@@ -24,7 +24,9 @@ const maxAttempts = 8
 type operation struct {
 	*Service
 	ctx      context.Context
-	tenant   *tenancy.Tenant
+	number   entity.Tenant
+	tenant   *tenancy.Tenant // nil only in the sweep of a tenant that is gone
+	account  payment.Account
 	provider payment.Provider
 	app      uint32 // the number of the developer's app that is billed, or 0 for the user's premium
 }
@@ -106,10 +108,19 @@ func (op *operation) createCheckout(o offer, previousCustomer, origin string) (*
 		}
 	}
 	base := strings.TrimRight(op.PublicURL(op.tenant.Name), "/")
-	return op.provider.CreateCheckout(op.ctx, payment.CheckoutRequest{
+	return op.sell(payment.CheckoutRequest{
 		Reference: o.reference, Title: o.title, Amount: o.price, Currency: o.currency, Interval: o.interval,
 		ReturnURL: returnOrigin(base, origin) + o.returnPath, WebhookURL: base + webhookPath + op.tenant.Name,
 	})
+}
+
+// sell creates a checkout that the reconciler can find.
+func (op *operation) sell(req payment.CheckoutRequest) (*payment.Checkout, error) {
+	if err := op.Reconciler.Remember(op.ctx, op.tenant); err != nil {
+		return nil, err
+	}
+	req.Owner = op.owner()
+	return op.provider.CreateCheckout(op.ctx, req)
 }
 
 // returnOrigin returns where the browser goes after checkout. A development server has several loopback
@@ -237,6 +248,9 @@ func (op *operation) deleteCustomer(e entity.JournalEntry) error {
 			return err
 		}
 		customer = cmp.Or(customer, checkout.Customer)
+		if err := op.refundDeletedAd(checkout, job.Deletion.Spent); err != nil {
+			return err
+		}
 	}
 	if customer != "" {
 		if err := op.provider.DeleteCustomer(op.ctx, customer); err != nil {
@@ -248,5 +262,5 @@ func (op *operation) deleteCustomer(e entity.JournalEntry) error {
 }
 
 func call[Resp proto.Message](op *operation, req proto.Message) (Resp, error) {
-	return invoke.Call[Resp](op.ctx, op.node, op.Registry, entity.Caller{Tenant: op.tenant.Number}, req)
+	return invoke.Call[Resp](op.ctx, op.node, op.Registry, entity.Caller{Tenant: op.number}, req)
 }

@@ -6,27 +6,25 @@
 package premium
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
-	"kith/actors/limiter"
 	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
-	"kith/internal/outbound"
 	"kith/internal/payment"
+	"kith/internal/service/reconciler"
 	"kith/internal/workgroup"
 )
 
@@ -46,11 +44,10 @@ var requestRate = ratelimit.Rate{Each: 5 * time.Second, Burst: 20}
 type Deps struct {
 	Registry *entity.Registry
 	Tenants  *tenancy.Registry
-	// Account returns a tenant's account at the provider. Its Key is empty if there is none.
-	Account   func(*tenancy.Tenant) payment.Account
-	PublicURL func(tenant string) string
-	Pool      *outbound.Pool
-	Log       *slog.Logger
+	// Reconciler knows each tenant's account at the provider, and sends all refunds.
+	Reconciler *reconciler.Reconciler
+	PublicURL  func(tenant string) string
+	Log        *slog.Logger
 	// Mutant activates a deliberate bug in tests.
 	Mutant mutant.Switch
 }
@@ -125,12 +122,9 @@ func (s *Service) serveWebhook(x *httpapi.Exchange) *httpapi.Problem {
 		if _, err := fmt.Sscanf(event.Reference, adReference, &advertiser, &campaign); err == nil {
 			return op.settleAds(advertiser)
 		}
-		number, ours := strings.CutPrefix(event.Reference, referencePrefix)
-		user, err := strconv.ParseUint(number, 10, entity.NumberBits)
-		if !ours {
-			_, err = fmt.Sscanf(event.Reference, appReference, &user, &op.app)
-		}
-		if err != nil {
+		var user uint64
+		user, op.app = parseSubscriber(event.Reference)
+		if user == 0 {
 			return nil // The account can also sell other products.
 		}
 		current, err := op.refresh(user)
@@ -170,17 +164,23 @@ func (s *Service) consume(e entity.JournalEntry) error {
 // run calls do with the provider of t, which may be nil. It logs the provider's errors, and replaces them
 // with one that clients may see.
 func (s *Service) run(t *tenancy.Tenant, do func(*operation) error) error {
-	if t == nil || s.Account(t).Key == "" {
+	if t == nil {
 		return errPremiumNotForSale
 	}
 	ctx, cancel := context.WithTimeoutCause(s.group.Context(), operationTimeout, entity.ErrServerOverloaded)
 	defer cancel()
-	account := s.Account(t)
-	isFake := account.URL != "" // It listens on a private address.
-	err := do(&operation{Service: s, ctx: ctx, tenant: t, provider: payment.New(account, s.Pool.Transport(limiter.Party{Tenant: t.Number}, isFake))})
+	account, err := s.Reconciler.LastAccount(ctx, t.Number)
+	if err != nil || account.Key == "" {
+		return cmp.Or[error](err, errPremiumNotForSale)
+	}
+	err = do(s.newOperation(ctx, t.Number, t, account))
 	if _, public := errors.AsType[*entity.Error](err); public || err == nil {
 		return err
 	}
 	s.Log.Warn("premium billing request failed", "tenant", t.Name, "error", err)
 	return errPremiumBillingUnavailable
+}
+
+func (s *Service) newOperation(ctx context.Context, number entity.Tenant, t *tenancy.Tenant, account payment.Account) *operation {
+	return &operation{Service: s, ctx: ctx, number: number, tenant: t, account: account, provider: s.Reconciler.Provider(number, account)}
 }

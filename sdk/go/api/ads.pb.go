@@ -33,7 +33,7 @@ const (
 	// Call Edit to try again.
 	AdItem_REJECTED AdItem_Status = 3
 	AdItem_RUNNING  AdItem_Status = 4
-	// The operator paused or deleted the campaign, or turned off its targeting.
+	// The operator paused it, the advertiser is suspended, or it has `ended` early.
 	AdItem_STOPPED AdItem_Status = 5
 	AdItem_SPENT   AdItem_Status = 6
 	// It was not paid within 30 days, or `ends_at` has passed.
@@ -214,8 +214,23 @@ type AdItem struct {
 	CheckoutOpen bool `protobuf:"varint,11,opt,name=checkout_open,json=checkoutOpen,proto3" json:"checkout_open,omitempty"`
 	// Whether AddAudience is allowed.
 	AcceptsAudience bool `protobuf:"varint,12,opt,name=accepts_audience,json=acceptsAudience,proto3" json:"accepts_audience,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The amount on hold on the card, which is not charged yet.
+	Held int64 `protobuf:"varint,13,opt,name=held,proto3" json:"held,omitempty"`
+	// Zero, or the whole budget.
+	Charged int64 `protobuf:"varint,14,opt,name=charged,proto3" json:"charged,omitempty"`
+	// The part of the charge that has been refunded.
+	Returned int64 `protobuf:"varint,15,opt,name=returned,proto3" json:"returned,omitempty"`
+	// The part of the charge whose refund is in progress.
+	Returning int64 `protobuf:"varint,16,opt,name=returning,proto3" json:"returning,omitempty"`
+	// Whether the ad was charged, and will never run again.
+	Ended bool `protobuf:"varint,17,opt,name=ended,proto3" json:"ended,omitempty"`
+	// For a charged ad that has not ended, when it ends and the rest is refunded unless its status changes. In Unix
+	// milliseconds.
+	RefundAt int64 `protobuf:"varint,18,opt,name=refund_at,json=refundAt,proto3" json:"refund_at,omitempty"`
+	// Whether the last hold expired before it was charged, so that Pay is needed again.
+	HoldExpired   bool `protobuf:"varint,19,opt,name=hold_expired,json=holdExpired,proto3" json:"hold_expired,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AdItem) Reset() {
@@ -332,6 +347,55 @@ func (x *AdItem) GetAcceptsAudience() bool {
 	return false
 }
 
+func (x *AdItem) GetHeld() int64 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
+func (x *AdItem) GetCharged() int64 {
+	if x != nil {
+		return x.Charged
+	}
+	return 0
+}
+
+func (x *AdItem) GetReturned() int64 {
+	if x != nil {
+		return x.Returned
+	}
+	return 0
+}
+
+func (x *AdItem) GetReturning() int64 {
+	if x != nil {
+		return x.Returning
+	}
+	return 0
+}
+
+func (x *AdItem) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *AdItem) GetRefundAt() int64 {
+	if x != nil {
+		return x.RefundAt
+	}
+	return 0
+}
+
+func (x *AdItem) GetHoldExpired() bool {
+	if x != nil {
+		return x.HoldExpired
+	}
+	return false
+}
+
 type ListAdsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -370,15 +434,17 @@ func (*ListAdsRequest) Descriptor() ([]byte, []int) {
 
 type ListAdsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether the caller can advertise. If not, only `items` is set.
+	// Whether the caller can advertise. If not, only `items` and `deleted` are set.
 	Enabled bool `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	// For 100 viewers, in the currency's minor units.
 	Price int64 `protobuf:"varint,2,opt,name=price,proto3" json:"price,omitempty"`
 	// An ISO 4217 code.
 	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
 	// Whether ads can have countries and an audience.
-	Targeting     bool      `protobuf:"varint,4,opt,name=targeting,proto3" json:"targeting,omitempty"`
-	Items         []*AdItem `protobuf:"bytes,5,rep,name=items,proto3" json:"items,omitempty"`
+	Targeting bool      `protobuf:"varint,4,opt,name=targeting,proto3" json:"targeting,omitempty"`
+	Items     []*AdItem `protobuf:"bytes,5,rep,name=items,proto3" json:"items,omitempty"`
+	// The deleted ads whose refund is in progress. They have no text or link.
+	Deleted       []*AdItem `protobuf:"bytes,6,rep,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,6 +510,13 @@ func (x *ListAdsResponse) GetTargeting() bool {
 func (x *ListAdsResponse) GetItems() []*AdItem {
 	if x != nil {
 		return x.Items
+	}
+	return nil
+}
+
+func (x *ListAdsResponse) GetDeleted() []*AdItem {
+	if x != nil {
+		return x.Deleted
 	}
 	return nil
 }
@@ -1082,7 +1155,7 @@ const file_kith_api_v1_ads_proto_rawDesc = "" +
 	"\x06topics\x18\x04 \x03(\x0e2\x1f.kith.api.v1.ChannelTopic.TopicR\x06topics\x12\x1c\n" +
 	"\tlanguages\x18\x05 \x03(\tR\tlanguages\x12\x1c\n" +
 	"\tcountries\x18\x06 \x03(\tR\tcountries\x12#\n" +
-	"\raudience_only\x18\a \x01(\bR\faudienceOnly\"\x86\x04\n" +
+	"\raudience_only\x18\a \x01(\bR\faudienceOnly\"\xc4\x05\n" +
 	"\x06AdItem\x12\x1f\n" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId\x12\x1f\n" +
@@ -1098,7 +1171,14 @@ const file_kith_api_v1_ads_proto_rawDesc = "" +
 	"\trejection\x18\n" +
 	" \x01(\tR\trejection\x12#\n" +
 	"\rcheckout_open\x18\v \x01(\bR\fcheckoutOpen\x12)\n" +
-	"\x10accepts_audience\x18\f \x01(\bR\x0facceptsAudience\"z\n" +
+	"\x10accepts_audience\x18\f \x01(\bR\x0facceptsAudience\x12\x12\n" +
+	"\x04held\x18\r \x01(\x03R\x04held\x12\x18\n" +
+	"\acharged\x18\x0e \x01(\x03R\acharged\x12\x1a\n" +
+	"\breturned\x18\x0f \x01(\x03R\breturned\x12\x1c\n" +
+	"\treturning\x18\x10 \x01(\x03R\treturning\x12\x14\n" +
+	"\x05ended\x18\x11 \x01(\bR\x05ended\x12\x1b\n" +
+	"\trefund_at\x18\x12 \x01(\x03R\brefundAt\x12!\n" +
+	"\fhold_expired\x18\x13 \x01(\bR\vholdExpired\"z\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05DRAFT\x10\x01\x12\r\n" +
@@ -1108,13 +1188,14 @@ const file_kith_api_v1_ads_proto_rawDesc = "" +
 	"\aSTOPPED\x10\x05\x12\t\n" +
 	"\x05SPENT\x10\x06\x12\v\n" +
 	"\aEXPIRED\x10\a\"\x10\n" +
-	"\x0eListAdsRequest\"\xa6\x01\n" +
+	"\x0eListAdsRequest\"\xd5\x01\n" +
 	"\x0fListAdsResponse\x12\x18\n" +
 	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x14\n" +
 	"\x05price\x18\x02 \x01(\x03R\x05price\x12\x1a\n" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x1c\n" +
 	"\ttargeting\x18\x04 \x01(\bR\ttargeting\x12)\n" +
-	"\x05items\x18\x05 \x03(\v2\x13.kith.api.v1.AdItemR\x05items\"r\n" +
+	"\x05items\x18\x05 \x03(\v2\x13.kith.api.v1.AdItemR\x05items\x12-\n" +
+	"\adeleted\x18\x06 \x03(\v2\x13.kith.api.v1.AdItemR\adeleted\"r\n" +
 	"\x0fCreateAdRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1f\n" +
@@ -1204,27 +1285,28 @@ var file_kith_api_v1_ads_proto_depIdxs = []int32{
 	1,  // 1: kith.api.v1.AdItem.ad:type_name -> kith.api.v1.Ad
 	0,  // 2: kith.api.v1.AdItem.status:type_name -> kith.api.v1.AdItem.Status
 	2,  // 3: kith.api.v1.ListAdsResponse.items:type_name -> kith.api.v1.AdItem
-	1,  // 4: kith.api.v1.CreateAdRequest.ad:type_name -> kith.api.v1.Ad
-	1,  // 5: kith.api.v1.EditAdRequest.ad:type_name -> kith.api.v1.Ad
-	3,  // 6: kith.api.v1.Ads.List:input_type -> kith.api.v1.ListAdsRequest
-	5,  // 7: kith.api.v1.Ads.Create:input_type -> kith.api.v1.CreateAdRequest
-	7,  // 8: kith.api.v1.Ads.Edit:input_type -> kith.api.v1.EditAdRequest
-	9,  // 9: kith.api.v1.Ads.AddAudience:input_type -> kith.api.v1.AddAdAudienceRequest
-	11, // 10: kith.api.v1.Ads.Delete:input_type -> kith.api.v1.DeleteAdRequest
-	13, // 11: kith.api.v1.Ads.Pay:input_type -> kith.api.v1.PayAdRequest
-	15, // 12: kith.api.v1.Ads.Refresh:input_type -> kith.api.v1.RefreshAdsRequest
-	4,  // 13: kith.api.v1.Ads.List:output_type -> kith.api.v1.ListAdsResponse
-	6,  // 14: kith.api.v1.Ads.Create:output_type -> kith.api.v1.CreateAdResponse
-	8,  // 15: kith.api.v1.Ads.Edit:output_type -> kith.api.v1.EditAdResponse
-	10, // 16: kith.api.v1.Ads.AddAudience:output_type -> kith.api.v1.AddAdAudienceResponse
-	12, // 17: kith.api.v1.Ads.Delete:output_type -> kith.api.v1.DeleteAdResponse
-	14, // 18: kith.api.v1.Ads.Pay:output_type -> kith.api.v1.PayAdResponse
-	16, // 19: kith.api.v1.Ads.Refresh:output_type -> kith.api.v1.RefreshAdsResponse
-	13, // [13:20] is the sub-list for method output_type
-	6,  // [6:13] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	2,  // 4: kith.api.v1.ListAdsResponse.deleted:type_name -> kith.api.v1.AdItem
+	1,  // 5: kith.api.v1.CreateAdRequest.ad:type_name -> kith.api.v1.Ad
+	1,  // 6: kith.api.v1.EditAdRequest.ad:type_name -> kith.api.v1.Ad
+	3,  // 7: kith.api.v1.Ads.List:input_type -> kith.api.v1.ListAdsRequest
+	5,  // 8: kith.api.v1.Ads.Create:input_type -> kith.api.v1.CreateAdRequest
+	7,  // 9: kith.api.v1.Ads.Edit:input_type -> kith.api.v1.EditAdRequest
+	9,  // 10: kith.api.v1.Ads.AddAudience:input_type -> kith.api.v1.AddAdAudienceRequest
+	11, // 11: kith.api.v1.Ads.Delete:input_type -> kith.api.v1.DeleteAdRequest
+	13, // 12: kith.api.v1.Ads.Pay:input_type -> kith.api.v1.PayAdRequest
+	15, // 13: kith.api.v1.Ads.Refresh:input_type -> kith.api.v1.RefreshAdsRequest
+	4,  // 14: kith.api.v1.Ads.List:output_type -> kith.api.v1.ListAdsResponse
+	6,  // 15: kith.api.v1.Ads.Create:output_type -> kith.api.v1.CreateAdResponse
+	8,  // 16: kith.api.v1.Ads.Edit:output_type -> kith.api.v1.EditAdResponse
+	10, // 17: kith.api.v1.Ads.AddAudience:output_type -> kith.api.v1.AddAdAudienceResponse
+	12, // 18: kith.api.v1.Ads.Delete:output_type -> kith.api.v1.DeleteAdResponse
+	14, // 19: kith.api.v1.Ads.Pay:output_type -> kith.api.v1.PayAdResponse
+	16, // 20: kith.api.v1.Ads.Refresh:output_type -> kith.api.v1.RefreshAdsResponse
+	14, // [14:21] is the sub-list for method output_type
+	7,  // [7:14] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_ads_proto_init() }

@@ -39,20 +39,25 @@ const (
 	Order_CANCELING         Order_State = 6
 	Order_PAID              Order_State = 7
 	Order_FAILED            Order_State = 8
+	// The bot did not learn of the payment, so any charge is being returned.
+	Order_REFUNDING Order_State = 9
+	Order_REFUNDED  Order_State = 10
 )
 
 // Enum value maps for Order_State.
 var (
 	Order_State_name = map[int32]string{
-		0: "STATE_UNSPECIFIED",
-		1: "AWAITING_SHIPPING",
-		2: "READY",
-		3: "AWAITING_PAYMENT",
-		4: "AWAITING_APPROVAL",
-		5: "CAPTURING",
-		6: "CANCELING",
-		7: "PAID",
-		8: "FAILED",
+		0:  "STATE_UNSPECIFIED",
+		1:  "AWAITING_SHIPPING",
+		2:  "READY",
+		3:  "AWAITING_PAYMENT",
+		4:  "AWAITING_APPROVAL",
+		5:  "CAPTURING",
+		6:  "CANCELING",
+		7:  "PAID",
+		8:  "FAILED",
+		9:  "REFUNDING",
+		10: "REFUNDED",
 	}
 	Order_State_value = map[string]int32{
 		"STATE_UNSPECIFIED": 0,
@@ -64,6 +69,8 @@ var (
 		"CANCELING":         6,
 		"PAID":              7,
 		"FAILED":            8,
+		"REFUNDING":         9,
+		"REFUNDED":          10,
 	}
 )
 
@@ -94,7 +101,7 @@ func (Order_State) EnumDescriptor() ([]byte, []int) {
 	return file_kith_api_v1_payments_proto_rawDescGZIP(), []int{3, 0}
 }
 
-// A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN.
+// A Failure explains why an order does not end as PAID. The buyer is not charged, or gets a full refund.
 type Order_Failure int32
 
 const (
@@ -108,6 +115,8 @@ const (
 	Order_PAYMENT_FAILED Order_Failure = 4
 	// The provider was unreachable for a week, or reported an unexpected charge.
 	Order_RESULT_UNKNOWN Order_Failure = 5
+	// The bot did not confirm the payment within 24 hours.
+	Order_NOT_DELIVERED Order_Failure = 6
 )
 
 // Enum value maps for Order_Failure.
@@ -119,6 +128,7 @@ var (
 		3: "BOT_TIMEOUT",
 		4: "PAYMENT_FAILED",
 		5: "RESULT_UNKNOWN",
+		6: "NOT_DELIVERED",
 	}
 	Order_Failure_value = map[string]int32{
 		"FAILURE_UNSPECIFIED": 0,
@@ -127,6 +137,7 @@ var (
 		"BOT_TIMEOUT":         3,
 		"PAYMENT_FAILED":      4,
 		"RESULT_UNKNOWN":      5,
+		"NOT_DELIVERED":       6,
 	}
 )
 
@@ -1412,7 +1423,7 @@ const file_kith_api_v1_payments_proto_rawDesc = "" +
 	"\x0eShippingOption\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x121\n" +
-	"\x06prices\x18\x03 \x03(\v2\x19.kith.api.v1.LabeledPriceR\x06prices\"\xd7\x04\n" +
+	"\x06prices\x18\x03 \x03(\v2\x19.kith.api.v1.LabeledPriceR\x06prices\"\x88\x05\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.kith.api.v1.Order.StateR\x05state\x124\n" +
@@ -1420,7 +1431,7 @@ const file_kith_api_v1_payments_proto_rawDesc = "" +
 	"\rerror_message\x18\x04 \x01(\tR\ferrorMessage\x12F\n" +
 	"\x10shipping_options\x18\x05 \x03(\v2\x1b.kith.api.v1.ShippingOptionR\x0fshippingOptions\x12,\n" +
 	"\x12shipping_option_id\x18\x06 \x01(\tR\x10shippingOptionId\x12\x10\n" +
-	"\x03url\x18\a \x01(\tR\x03url\"\xa1\x01\n" +
+	"\x03url\x18\a \x01(\tR\x03url\"\xbe\x01\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11AWAITING_SHIPPING\x10\x01\x12\t\n" +
@@ -1431,14 +1442,18 @@ const file_kith_api_v1_payments_proto_rawDesc = "" +
 	"\tCANCELING\x10\x06\x12\b\n" +
 	"\x04PAID\x10\a\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\b\"|\n" +
+	"\x06FAILED\x10\b\x12\r\n" +
+	"\tREFUNDING\x10\t\x12\f\n" +
+	"\bREFUNDED\x10\n" +
+	"\"\x8f\x01\n" +
 	"\aFailure\x12\x17\n" +
 	"\x13FAILURE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tABANDONED\x10\x01\x12\x10\n" +
 	"\fBOT_DECLINED\x10\x02\x12\x0f\n" +
 	"\vBOT_TIMEOUT\x10\x03\x12\x12\n" +
 	"\x0ePAYMENT_FAILED\x10\x04\x12\x12\n" +
-	"\x0eRESULT_UNKNOWN\x10\x05\"O\n" +
+	"\x0eRESULT_UNKNOWN\x10\x05\x12\x11\n" +
+	"\rNOT_DELIVERED\x10\x06\"O\n" +
 	"\x12PaymentFormRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xcb\x01\n" +

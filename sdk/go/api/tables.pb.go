@@ -319,7 +319,7 @@ var AdsEdit = Method[EditAdRequest, EditAdResponse]{MethodInfo{Name: "Ads.Edit"}
 // final. It stores no hashes, and does not report which or how many matched.
 var AdsAddAudience = Method[AddAdAudienceRequest, AddAdAudienceResponse]{MethodInfo{Name: "Ads.AddAudience"}}
 
-// AdsDelete stops and deletes an order. It releases a hold on the card, but does not refund a charge.
+// AdsDelete stops and deletes an order. It releases a hold on the card, or refunds the unspent budget.
 var AdsDelete = Method[DeleteAdRequest, DeleteAdResponse]{MethodInfo{Name: "Ads.Delete"}}
 
 // AdsPay returns the URL of the provider's checkout page for a draft. It returns the same URL until that page is

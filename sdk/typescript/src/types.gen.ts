@@ -311,7 +311,7 @@ export interface Methods {
    * final. It stores no hashes, and does not report which or how many matched.
    */
   'Ads.AddAudience': [AddAdAudienceRequest, AddAdAudienceResponse];
-  /** Delete stops and deletes an order. It releases a hold on the card, but does not refund a charge. */
+  /** Delete stops and deletes an order. It releases a hold on the card, or refunds the unspent budget. */
   'Ads.Delete': [DeleteAdRequest, DeleteAdResponse];
   /**
    * Pay returns the URL of the provider's checkout page for a draft. It returns the same URL until that page is
@@ -4867,9 +4867,12 @@ export type OrderState =
   | 'CAPTURING'
   | 'CANCELING'
   | 'PAID'
-  | 'FAILED';
+  | 'FAILED'
+  /** The bot did not learn of the payment, so any charge is being returned. */
+  | 'REFUNDING'
+  | 'REFUNDED';
 
-/** A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN. */
+/** A Failure explains why an order does not end as PAID. The buyer is not charged, or gets a full refund. */
 export type OrderFailure =
   | 'FAILURE_UNSPECIFIED'
   /** The order expired or was replaced. */
@@ -4880,7 +4883,9 @@ export type OrderFailure =
   /** The provider canceled the payment, or reported another amount. */
   | 'PAYMENT_FAILED'
   /** The provider was unreachable for a week, or reported an unexpected charge. */
-  | 'RESULT_UNKNOWN';
+  | 'RESULT_UNKNOWN'
+  /** The bot did not confirm the payment within 24 hours. */
+  | 'NOT_DELIVERED';
 
 /** An Order is one attempt to pay an invoice. */
 export interface Order {
@@ -5186,7 +5191,7 @@ export type AdItemStatus =
   /** Call Edit to try again. */
   | 'REJECTED'
   | 'RUNNING'
-  /** The operator paused or deleted the campaign, or turned off its targeting. */
+  /** The operator paused it, the advertiser is suspended, or it has `ended` early. */
   | 'STOPPED'
   | 'SPENT'
   /** It was not paid within 30 days, or `ends_at` has passed. */
@@ -5217,12 +5222,29 @@ export interface AdItem {
   checkout_open?: boolean;
   /** Whether AddAudience is allowed. */
   accepts_audience?: boolean;
+  /** The amount on hold on the card, which is not charged yet. */
+  held?: number;
+  /** Zero, or the whole budget. */
+  charged?: number;
+  /** The part of the charge that has been refunded. */
+  returned?: number;
+  /** The part of the charge whose refund is in progress. */
+  returning?: number;
+  /** Whether the ad was charged, and will never run again. */
+  ended?: boolean;
+  /**
+   * For a charged ad that has not ended, when it ends and the rest is refunded unless its status changes. In Unix
+   * milliseconds.
+   */
+  refund_at?: number;
+  /** Whether the last hold expired before it was charged, so that Pay is needed again. */
+  hold_expired?: boolean;
 }
 
 export type ListAdsRequest = Record<string, never>;
 
 export interface ListAdsResponse {
-  /** Whether the caller can advertise. If not, only `items` is set. */
+  /** Whether the caller can advertise. If not, only `items` and `deleted` are set. */
   enabled?: boolean;
   /** For 100 viewers, in the currency's minor units. */
   price?: number;
@@ -5231,6 +5253,8 @@ export interface ListAdsResponse {
   /** Whether ads can have countries and an audience. */
   targeting?: boolean;
   items?: AdItem[];
+  /** The deleted ads whose refund is in progress. They have no text or link. */
+  deleted?: AdItem[];
 }
 
 export interface CreateAdRequest {

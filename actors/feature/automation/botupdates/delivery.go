@@ -22,7 +22,9 @@ func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRespo
 		return u.Id < uint64(req.Offset) && uint64(req.Offset) <= q.LastId+1
 	})
 	for _, u := range confirmed {
-		signalConfirmed(tx, u)
+		if req.Offset >= 0 { // A negative offset skips updates that the bot has not seen.
+			signalConfirmed(tx, u)
+		}
 	}
 	if changed := setAllowed(q, req.Allowed); changed || len(confirmed) > 0 {
 		queues.Put(tx, q)

@@ -61,6 +61,7 @@ func begin(tx *entity.Tx, req *pb.BeginPaymentRequest) (*pb.BeginPaymentResponse
 		Details: &pb.StoredOrder_Details{
 			Title: invoice.Title, Currency: invoice.Currency, Amount: Sum(invoice.Prices), OrderInfo: info, Save: req.Save,
 			SendEmailToProvider: invoice.SendEmailToProvider, SealedPayload: invoice.SealedPayload, SealedAccount: sealAccount(tx, account),
+			Incarnation: tx.Incarnation(),
 		},
 	}
 	if invoice.Flexible {

@@ -30,6 +30,8 @@ func actionFor(o *pb.StoredOrder) pb.PaymentJob_Action {
 		return pb.PaymentJob_CAPTURE
 	case pb.Order_CANCELING:
 		return pb.PaymentJob_CANCEL
+	case pb.Order_REFUNDING:
+		return pb.PaymentJob_REFUND
 	}
 	return pb.PaymentJob_NONE
 }
@@ -54,6 +56,7 @@ func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
 		j.ObjectId = o.Details.CheckoutId
 		j.UserId = o.UserId
 		j.BotId = o.BotId
+		j.Unrecorded = j.Action == pb.PaymentJob_REFUND && !keepRecords.Of(v)
 		sealed = o.Details.SealedAccount
 	} else if c, _ := customers.Get(v, pb.PaymentCustomerKey{Number: j.Subject.Customer}); c.GetStatus() == pb.PaymentCustomer_DELETING {
 		j.Action = pb.PaymentJob_DELETE_CUSTOMER
@@ -66,7 +69,7 @@ func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
 	original := unsealAccount(v, sealed)
 	j.Accounts = append(j.Accounts, original)
 	switch current := entity.AskOptional[*pb.MerchantAccount](v, &pb.MerchantRequest{Bot: v.Person(j.BotId).Number}); {
-	case current == nil && j.Action != pb.PaymentJob_DELETE_CUSTOMER:
+	case current == nil && j.Action != pb.PaymentJob_DELETE_CUSTOMER && j.Action != pb.PaymentJob_REFUND:
 		j.Action = pb.PaymentJob_CANCEL // A deleted or suspended bot cannot fulfill the order.
 	case current != nil && current.Key != original.Key && isTest(current) == isTest(original):
 		j.Accounts = append(j.Accounts, current)
@@ -82,17 +85,21 @@ func report(tx *entity.Tx, req *pb.ReportPaymentRequest) (*pb.ReportPaymentRespo
 	}
 	matches := req.Reference == req.OrderId && req.Currency == o.Details.Currency && req.Amount == total(o)
 	isNewHold := req.Status == pb.ReportPaymentRequest_AUTHORIZED && o.Order.State == pb.Order_AWAITING_PAYMENT
+	isPaid := req.Status == pb.ReportPaymentRequest_PAID
 	switch {
+	case o.Order.State == pb.Order_REFUNDING && req.Status == pb.ReportPaymentRequest_REFUNDED:
+		enter(tx, o, pb.Order_REFUNDED)
+	case o.Order.State == pb.Order_REFUNDING && isPaid: // An outdated result.
 	case isNewHold && matches:
 		enter(tx, o, pb.Order_AWAITING_APPROVAL)
 	case isNewHold:
 		cancel(tx, o, pb.Order_PAYMENT_FAILED)
-	case req.Status == pb.ReportPaymentRequest_PAID && matches && o.Order.State != pb.Order_CANCELING:
+	case isPaid && matches && o.Order.State != pb.Order_CANCELING, isPaid && predatesRestore(tx, o):
+		o.Order.Failure = 0
 		o.Details.PaymentId = req.PaymentId
 		enter(tx, o, pb.Order_PAID)
-	case req.Status == pb.ReportPaymentRequest_PAID: // The seller captured the payment outside Kith.
-		o.Order.Failure = pb.Order_RESULT_UNKNOWN
-		enter(tx, o, pb.Order_FAILED)
+	case isPaid: // A capture overtook the cancellation, or the seller captured the payment outside Kith.
+		refund(tx, o, pb.Order_RESULT_UNKNOWN)
 	case req.Status == pb.ReportPaymentRequest_CANCELED:
 		o.Order.Failure = cmp.Or(o.Order.Failure, pb.Order_PAYMENT_FAILED)
 		enter(tx, o, pb.Order_FAILED)

@@ -15,7 +15,8 @@ import (
 //	AWAITING_SHIPPING → READY → AWAITING_PAYMENT → AWAITING_APPROVAL → CAPTURING → PAID
 //
 // An order without a checkout page fails immediately. Any other order stays in CANCELING until the provider
-// confirms that the page is closed and the hold is released.
+// confirms that the page is closed and the hold is released. If the buyer may have been charged but the bot has not
+// confirmed the payment, the order passes through REFUNDING.
 
 const (
 	// answerTimeout is how long a bot has to answer a query, as in Telegram.
@@ -83,7 +84,7 @@ func dropJobs(tx *entity.Tx) {
 func enter(tx *entity.Tx, o *pb.StoredOrder, state pb.Order_State) {
 	o.Order.State = state
 	o.ChangedAt = tx.Now().UnixMilli()
-	if o.UserId == "" && state != pb.Order_CANCELING {
+	if o.UserId == "" && state != pb.Order_CANCELING && state != pb.Order_REFUNDING {
 		deleteOrder(tx, o.Order.OrderId)
 		return
 	}
@@ -95,10 +96,14 @@ func enter(tx *entity.Tx, o *pb.StoredOrder, state pb.Order_State) {
 		querySeller(tx, o, pb.BotUpdate_SHIPPING_QUERY)
 	case pb.Order_AWAITING_APPROVAL:
 		querySeller(tx, o, pb.BotUpdate_PRE_CHECKOUT_QUERY)
-	case pb.Order_CAPTURING, pb.Order_CANCELING:
+	case pb.Order_CAPTURING, pb.Order_CANCELING, pb.Order_REFUNDING:
 		tx.EmitAnonymous(&pb.PaymentJobDue{OrderId: o.Order.OrderId})
 	case pb.Order_PAID:
+		o.Details.Incarnation = tx.Incarnation()
 		announcePayment(tx, o)
+	case pb.Order_REFUNDED:
+		postReceiptOf(tx, o)
+		clearDetails(o)
 	case pb.Order_FAILED:
 		clearDetails(o)
 	}
@@ -156,6 +161,8 @@ func timeLeft(v entity.Viewer, o *pb.StoredOrder) time.Duration {
 		timeout = buyerTimeout
 	case pb.Order_CAPTURING, pb.Order_CANCELING:
 		timeout = providerTimeout
+	case pb.Order_REFUNDING:
+		timeout = refundTimeout
 	default:
 		if o.Details == nil && !keepRecords.Of(v) {
 			timeout = resultTTL
@@ -171,15 +178,21 @@ func age(v entity.Viewer, at int64) time.Duration {
 }
 
 func timeOut(tx *entity.Tx, o *pb.StoredOrder) {
+	if o.Order.State == pb.Order_PAID && o.Details != nil {
+		expireUnconfirmed(tx, o)
+		return
+	}
 	switch o.Order.State {
 	case pb.Order_AWAITING_SHIPPING, pb.Order_AWAITING_APPROVAL:
 		cancel(tx, o, pb.Order_BOT_TIMEOUT)
 	case pb.Order_READY, pb.Order_AWAITING_PAYMENT:
 		cancel(tx, o, pb.Order_ABANDONED)
 	case pb.Order_CAPTURING:
-		o.Order.Failure = pb.Order_RESULT_UNKNOWN
-		enter(tx, o, pb.Order_FAILED)
+		refund(tx, o, pb.Order_RESULT_UNKNOWN)
 	case pb.Order_CANCELING:
+		refund(tx, o, o.Order.Failure)
+	case pb.Order_REFUNDING:
+		o.Order.Failure = pb.Order_RESULT_UNKNOWN
 		enter(tx, o, pb.Order_FAILED)
 	default:
 		deleteOrder(tx, o.Order.OrderId)

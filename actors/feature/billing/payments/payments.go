@@ -11,6 +11,7 @@
 //	orders.go      the states of an order, and their timeouts
 //	seller.go      the bot's queries and the receipt
 //	jobs.go        requests to the provider, and their results
+//	refunds.go     payments of which the bot never learned
 //	saved.go       saved data and its deletion
 package payments
 

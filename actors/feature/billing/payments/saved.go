@@ -101,16 +101,19 @@ func forgetUserData(*entity.Tx, *pb.ForgetUserPaymentDataRequest) (*pb.ForgetUse
 	return &pb.ForgetUserPaymentDataResponse{}, nil
 }
 
-// beforeForgetOwner keeps anonymous rows until the provider has released an erased user's holds and deleted
-// their cards. Erasure then deletes the rows that still name the user.
+// beforeForgetOwner keeps anonymous rows until the provider has released an erased user's holds, refunded
+// their undelivered orders and deleted their cards. Erasure then deletes the rows that still name the user.
 func beforeForgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) error {
 	for key, o := range orders.Scan(tx, nil) {
 		if tx.Person(o.UserId).Number != req.User {
 			continue
 		}
 		deleteOrder(tx, key.Order)
-		if o.Details.GetCheckoutId() != "" && o.Order.State != pb.Order_PAID {
+		if o.Details.GetCheckoutId() != "" { // The report of a charge starts its refund.
 			details := &pb.StoredOrder_Details{CheckoutId: o.Details.CheckoutId, SealedAccount: o.Details.SealedAccount}
+			if o.Order.State != pb.Order_REFUNDING {
+				details.Incarnation = o.Details.Incarnation
+			}
 			cancel(tx, &pb.StoredOrder{BotId: o.BotId, Order: &pb.Order{OrderId: key.Order}, Details: details}, pb.Order_ABANDONED)
 		}
 	}

@@ -85,14 +85,25 @@ func validateShipping(options []*pb.ShippingOption, base int64) error {
 // the tenant's webhook rejects the receipt.
 func announcePayment(tx *entity.Tx, o *pb.StoredOrder) {
 	chat := entity.Conversation(tx.Self().Tenant, tx.DirectNumber(o.UserId, o.BotId))
-	receipt := &pb.PaymentReceipt{Title: o.Details.Title, OrderId: o.Order.OrderId, Test: isTest(unsealAccount(tx, o.Details.SealedAccount))}
 	if chat.ID != o.ConversationId {
 		tx.Tell(chat, &pb.OpenDirectRequest{UserId: o.BotId})
 	}
-	if keepRecords.Of(tx) {
-		tx.Tell(chat, &pb.PostReceiptRequest{Receipt: receipt})
-	}
+	postReceiptOf(tx, o)
 	tx.Tell(chat, &pb.NotifySellerRequest{Bot: tx.Person(o.BotId).Number, OrderId: o.Order.OrderId})
+}
+
+// postReceiptOf posts the receipt of an order's payment or refund. The caller must be the buyer.
+func postReceiptOf(tx *entity.Tx, o *pb.StoredOrder) {
+	if !keepRecords.Of(tx) {
+		return
+	}
+	chat := entity.Conversation(tx.Self().Tenant, tx.DirectNumber(o.UserId, o.BotId))
+	receipt := &pb.PaymentReceipt{
+		Title:   o.Details.Title,
+		OrderId: o.Order.OrderId,
+		Test:    isTest(unsealAccount(tx, o.Details.SealedAccount)),
+	}
+	tx.Tell(chat, &pb.PostReceiptRequest{Receipt: receipt})
 }
 
 func postReceipt(tx *entity.Tx, req *pb.PostReceiptRequest) (*pb.PostReceiptResponse, error) {
@@ -123,7 +134,7 @@ func onPaymentUpdateConfirmed(tx *entity.Tx, e *pb.BotPaymentUpdateConfirmed) er
 }
 
 func delivered(tx *entity.Tx, req *pb.OrderDeliveredRequest) (*pb.OrderDeliveredResponse, error) {
-	if o := loadOrder(tx, req.OrderId); o != nil {
+	if o := loadOrder(tx, req.OrderId); o.GetOrder().GetState() == pb.Order_PAID {
 		clearDetails(o)
 		putOrder(tx, o)
 		scheduleCheck(tx, o)

@@ -12,7 +12,7 @@ var deletions = entity.TableBy[pb.PremiumDeletionKey]()
 
 func loadBilling(v *entity.View, _ *pb.LoadPremiumBillingRequest) (*pb.LoadPremiumBillingResponse, error) {
 	account, _ := user.PremiumAccounts.Get(v)
-	return &pb.LoadPremiumBillingResponse{Billing: account.GetBilling(), Version: account.GetVersion()}, nil
+	return &pb.LoadPremiumBillingResponse{Billing: account.GetBilling(), Version: account.GetVersion(), Suspended: user.IsSuspended(v)}, nil
 }
 
 func storeBilling(tx *entity.Tx, req *pb.StorePremiumBillingRequest) (*pb.StorePremiumBillingResponse, error) {

@@ -53,6 +53,7 @@ func addAdAudience(tx *entity.Tx, req *pb.AddAdAudienceRequest) (*pb.AddAdAudien
 	}
 	o.UploadedHashes += uint32(len(req.Hashes))
 	orders.Put(tx, pb.AdOrderKey{Campaign: o.Id}, o)
+	schedulePoll(tx)
 	return &pb.AddAdAudienceResponse{}, nil
 }
 
@@ -93,16 +94,18 @@ func matchHashes(tx *entity.Tx, hashes []string, join *pb.JoinAudienceRequest) (
 	owners := entity.Each(tx, numbers, func(number string) string {
 		return entity.AskOptional[*pb.MatchAudienceNumberResponse](tx, &pb.MatchAudienceNumberRequest{Number: number, CampaignId: join.CampaignId}).GetUserId()
 	})
-	// Without a caller, the matches do not count toward the advertiser's write budget, which would reveal them.
-	tx.As(entity.Caller{Tenant: tx.Self().Tenant}, func() {
-		for _, id := range owners {
-			if id != "" {
-				matched++
-				tx.Tell(entity.User(tx.Self().Tenant, id), join)
-			}
+	list := matchList(tx, join.CampaignId)
+	add := &pb.AddAudienceMatchesRequest{List: list.ID, Join: join}
+	for _, id := range owners {
+		if id != "" {
+			add.Users = append(add.Users, entity.User(tx.Self().Tenant, id).ID)
 		}
-	})
-	return matched, nil
+	}
+	if len(add.Users) > 0 {
+		// Without a caller, the matches do not count toward the advertiser's write budget, which would reveal them.
+		tx.As(entity.Caller{Tenant: tx.Self().Tenant}, func() { tx.Tell(list, add) })
+	}
+	return uint32(len(add.Users)), nil
 }
 
 // keyedHashes converts uploaded hashes to the names of their numbers' entities, without duplicates.

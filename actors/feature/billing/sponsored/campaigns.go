@@ -109,8 +109,8 @@ func validateTopics(topics []pb.ChannelTopic_Topic) error {
 }
 
 func validateLanguages(codes []string) error {
-	if len(codes) > maxLanguages || slices.ContainsFunc(codes, func(code string) bool { return !isTwoLetters(code, 'a', 'z') }) {
-		return entity.ErrFieldInvalid.With("languages", fmt.Sprintf("must be at most %d two-letter codes such as en", maxLanguages))
+	if len(codes) > maxLanguages || slices.ContainsFunc(codes, func(code string) bool { return !isLanguage(code) }) {
+		return entity.ErrFieldInvalid.With("languages", fmt.Sprintf("must be at most %d ISO 639-1 codes such as en", maxLanguages))
 	}
 	return nil
 }
@@ -121,8 +121,8 @@ func validateLocations(locations []string) error {
 	}
 	for _, location := range locations {
 		city, country, _ := strings.Cut(location, ", ")
-		isCity := isTwoLetters(country, 'A', 'Z') && validateLine("locations", city, maxNameChars) == nil
-		if !isCity && !isTwoLetters(location, 'A', 'Z') {
+		isCity := isCountry(country) && validateLine("locations", city, maxNameChars) == nil
+		if !isCity && !isCountry(location) {
 			return entity.ErrFieldInvalid.With("locations", `must be countries such as "GB", or cities such as "Leeds, GB"`)
 		}
 	}
@@ -137,14 +137,17 @@ func pauseCampaign(tx *entity.Tx, req *pb.PauseCampaignRequest) (*pb.PauseCampai
 	}
 	row.Paused = req.Paused
 	campaigns.Put(tx, key, row)
-	reportDelivery(tx, req.Id, row.Prepayment, row.Paused)
+	reportDelivery(tx, req.Id, row, false)
 	return &pb.PauseCampaignResponse{}, nil
 }
 
 func deleteCampaign(tx *entity.Tx, req *pb.DeleteCampaignRequest) (*pb.DeleteCampaignResponse, error) {
 	row, _ := campaigns.Get(tx, pb.StoredCampaignKey{Campaign: req.Id})
-	if !tx.IsTell() { // A tell comes from the buyer, whose order is already deleted.
-		reportDelivery(tx, req.Id, row.GetPrepayment(), true)
+	if !tx.IsTell() { // A tell comes from the buyer, whose order has already ended.
+		reportDelivery(tx, req.Id, row, true)
+	}
+	if row.GetPrepayment() == nil && row.GetAudienceSize() > 0 {
+		deleteAudience(tx, req.Id)
 	}
 	removeCampaign(tx, req.Id)
 	return &pb.DeleteCampaignResponse{}, nil
@@ -164,7 +167,14 @@ func listCampaigns(v *entity.View, _ *pb.ListCampaignsRequest) (*pb.ListCampaign
 }
 
 func itemOf(v entity.Viewer, id uint64, row *pb.StoredCampaign) *pb.CampaignItem {
-	return &pb.CampaignItem{Id: id, Campaign: row.Campaign, Status: statusOf(v, id, row), Prepaid: row.Prepayment != nil}
+	item := &pb.CampaignItem{Id: id, Campaign: row.Campaign, Status: statusOf(v, id, row), Prepaid: row.Prepayment != nil}
+	if p := row.Prepayment; p.GetMaxViewers() > 0 {
+		item.BuyerId = p.BuyerId
+		item.Budget = p.Budget
+		item.Spent = p.Budget * int64(billedViewers(v, id, p)) / int64(p.MaxViewers)
+		item.Currency = p.Currency
+	}
+	return item
 }
 
 func statusOf(v entity.Viewer, id uint64, row *pb.StoredCampaign) pb.CampaignItem_Status {
@@ -175,6 +185,8 @@ func statusOf(v entity.Viewer, id uint64, row *pb.StoredCampaign) pb.CampaignIte
 		return pb.CampaignItem_ENDED
 	case row.Paused:
 		return pb.CampaignItem_PAUSED
+	case row.BuyerSuspended:
+		return pb.CampaignItem_BUYER_SUSPENDED
 	case row.InReview:
 		return pb.CampaignItem_IN_REVIEW
 	case checkPolicy(v, c) != nil:

@@ -1,8 +1,6 @@
 package sponsored
 
 import (
-	"strings"
-
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -57,14 +55,10 @@ func isTopic(t pb.ChannelTopic_Topic) bool {
 }
 
 func validateLanguage(code string) error {
-	if code != "" && !isTwoLetters(code, 'a', 'z') {
-		return entity.ErrFieldInvalid.With("language", "must be a two-letter code such as en")
+	if code != "" && !isLanguage(code) {
+		return entity.ErrFieldInvalid.With("language", "must be an ISO 639-1 code such as en")
 	}
 	return nil
-}
-
-func isTwoLetters(code string, first, last rune) bool {
-	return len(code) == 2 && !strings.ContainsFunc(code, func(r rune) bool { return r < first || r > last })
 }
 
 func placement(v *entity.View, _ *pb.AdPlacementRequest) (*pb.AdPlacementResponse, error) {

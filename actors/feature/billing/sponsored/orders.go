@@ -12,7 +12,6 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -49,15 +48,45 @@ func listAds(v *entity.View, _ *pb.ListAdsRequest) (*pb.ListAdsResponse, error) 
 		resp = &pb.ListAdsResponse{Enabled: true, Price: int64(price.Of(v)), Currency: currency(v), Targeting: targeting.Of(v)}
 	}
 	for _, o := range orders.Scan(v, nil) {
-		resp.Items = append(resp.Items, &pb.AdItem{
-			CampaignId: o.Id, Ad: o.Ad, Status: orderStatus(v, o), Rejection: o.Rejection, EndsAt: endOf(o),
-			Budget: o.Budget, Spent: o.Budget * int64(o.Viewers) / int64(o.MaxViewers), Currency: o.Currency,
-			MaxViewers: o.MaxViewers, Viewers: o.Viewers,
-			CheckoutOpen: o.Payment == pb.AdOrder_AWAITING_CHECKOUT, AcceptsAudience: acceptsAudience(v, o),
-		})
+		if o.Deleted {
+			resp.Deleted = append(resp.Deleted, adItemOf(v, o))
+		} else {
+			resp.Items = append(resp.Items, adItemOf(v, o))
+		}
 	}
 	slices.SortStableFunc(resp.Items, func(a, b *pb.AdItem) int { return cmp.Compare(b.EndsAt, a.EndsAt) })
 	return resp, nil
+}
+
+func adItemOf(v entity.Viewer, o *pb.AdOrder) *pb.AdItem {
+	item := &pb.AdItem{
+		CampaignId:      o.Id,
+		Ad:              o.Ad,
+		Status:          orderStatus(v, o),
+		Rejection:       o.Rejection,
+		EndsAt:          endOf(o),
+		Budget:          o.Budget,
+		Spent:           spent(o),
+		Returned:        o.Returned,
+		Returning:       refundDue(o),
+		Currency:        o.Currency,
+		MaxViewers:      o.MaxViewers,
+		Viewers:         o.Viewers,
+		CheckoutOpen:    o.Payment == pb.AdOrder_AWAITING_CHECKOUT,
+		AcceptsAudience: acceptsAudience(v, o),
+		Ended:           o.Ended,
+		HoldExpired:     o.HoldExpired,
+	}
+	switch o.Payment {
+	case pb.AdOrder_AUTHORIZED:
+		item.Held = o.Budget
+	case pb.AdOrder_PAID:
+		item.Charged = o.Budget
+	}
+	if isLive(o) {
+		item.RefundAt = refundAt(o)
+	}
+	return item
 }
 
 func requireAdvertiser(v entity.Viewer) error {
@@ -78,7 +107,7 @@ func orderStatus(v entity.Viewer, o *pb.AdOrder) pb.AdItem_Status {
 		return pb.AdItem_SPENT
 	case age >= orderLifetime, unpaid && age >= draftLifetime:
 		return pb.AdItem_EXPIRED
-	case o.Stopped:
+	case o.Stopped, o.Ended, o.Suspended && isLive(o):
 		return pb.AdItem_STOPPED
 	case o.Review == pb.AdOrder_REJECTED:
 		return pb.AdItem_REJECTED
@@ -141,8 +170,8 @@ func validateAd(v entity.Viewer, o *pb.AdOrder) error {
 		return entity.ErrFieldInvalid.With("audience_only", "cannot be combined with topics, languages or countries")
 	}
 	for _, country := range o.Ad.Countries {
-		if !isTwoLetters(country, 'A', 'Z') {
-			return entity.ErrFieldInvalid.With("countries", "must be two-letter codes such as NL")
+		if !isCountry(country) {
+			return entity.ErrFieldInvalid.With("countries", "must be ISO 3166-1 codes such as NL or GB")
 		}
 	}
 	return validateCampaign(v, campaignOf(o))
@@ -180,7 +209,7 @@ func editAd(tx *entity.Tx, req *pb.EditAdRequest) (*pb.EditAdResponse, error) {
 	if o.Payment == pb.AdOrder_PAID {
 		publishOrder(tx, o, nil)
 	}
-	saveOrder(tx, o)
+	advance(tx, o)
 	return &pb.EditAdResponse{}, nil
 }
 
@@ -190,7 +219,7 @@ func requireOrder(v entity.Viewer, id uint64, statuses ...pb.AdItem_Status) (*pb
 		return nil, err
 	}
 	o, ok := orders.Get(v, pb.AdOrderKey{Campaign: id})
-	if !ok {
+	if !ok || o.Deleted {
 		return nil, errCampaignNotFound
 	}
 	if !slices.Contains(statuses, orderStatus(v, o)) {
@@ -199,11 +228,20 @@ func requireOrder(v entity.Viewer, id uint64, statuses ...pb.AdItem_Status) (*pb
 	return o.CloneVT(), nil
 }
 
+// deleteAd keeps only the amounts of a paid order, until its refund is done.
 func deleteAd(tx *entity.Tx, req *pb.DeleteAdRequest) (*pb.DeleteAdResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if o, ok := orders.Get(tx, pb.AdOrderKey{Campaign: req.CampaignId}); ok {
+	switch o := orders.Edit(tx, pb.AdOrderKey{Campaign: req.CampaignId}); {
+	case o.Id == 0 || o.Deleted:
+	case o.Payment == pb.AdOrder_PAID:
+		endEarly(tx, o)
+		o.Deleted = true
+		o.Ad = &pb.Ad{Advertiser: o.Ad.Advertiser}
+		o.Rejection = ""
+		advance(tx, o)
+	default:
 		deleteOrder(tx, o)
 		tx.EmitAnonymous(&pb.AdChanged{CampaignId: o.Id})
 	}
@@ -211,46 +249,37 @@ func deleteAd(tx *entity.Tx, req *pb.DeleteAdRequest) (*pb.DeleteAdResponse, err
 }
 
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
-	for _, o := range orders.Scan(tx, nil) {
+	for _, o := range allOrders(tx) {
 		deleteOrder(tx, o)
 	}
+	forgetMatches(tx)
 	return nil
 }
 
-func onSanctionImposed(tx *entity.Tx, e *pb.SanctionImposed) error {
-	if !trust.IsActiveSuspension(e.Sanction) {
-		return nil
-	}
-	for _, o := range orders.Scan(tx, nil) {
-		if o.Payment == pb.AdOrder_PAID {
-			pauseOrder(tx, o)
-		}
-	}
-	return nil
-}
-
-// pauseOrder pauses the campaign of a paid order. Only the operator can resume it.
-func pauseOrder(tx *entity.Tx, o *pb.AdOrder) {
-	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.PauseCampaignRequest{Id: o.Id, Paused: true})
-}
-
+// deleteOrder leaves the release of a hold, or the refund of a charge, to a queue that outlives the account.
 func deleteOrder(tx *entity.Tx, o *pb.AdOrder) {
 	orders.Delete(tx, pb.AdOrderKey{Campaign: o.Id})
-	if o.Review == pb.AdOrder_PENDING {
-		tx.Tell(entity.Case(tx.Self().Tenant, o.CaseId), &pb.CancelAdReviewRequest{})
-	}
+	cancelPendingReview(tx, o)
 	if o.Payment == pb.AdOrder_PAID {
-		tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.DeleteCampaignRequest{Id: o.Id})
-	} else {
-		user.DeleteAtProvider(tx, &pb.PremiumBilling{CheckoutId: o.CheckoutId})
+		endEarly(tx, o)
+	}
+	if o.UploadedHashes > 0 {
+		deleteAudience(tx, o.Id)
+	}
+	if o.CheckoutId != "" && (o.Payment != pb.AdOrder_PAID || refundDue(o) > 0) {
+		user.QueueProviderDeletion(tx, &pb.PremiumDeletion{CheckoutId: o.CheckoutId, Spent: spent(o)})
 	}
 }
 
+// recordDelivery ignores the viewers that are reported after an order has ended, because its refund is final.
 func recordDelivery(tx *entity.Tx, req *pb.RecordAdDeliveryRequest) (*pb.RecordAdDeliveryResponse, error) {
-	if o := orders.Edit(tx, pb.AdOrderKey{Campaign: req.CampaignId}); o.Id != 0 {
+	if o := orders.Edit(tx, pb.AdOrderKey{Campaign: req.CampaignId}); isLive(o) {
 		o.Viewers = min(req.Viewers, o.MaxViewers)
 		o.Stopped = req.Stopped
-		saveOrder(tx, o)
+		if req.Deleted {
+			end(tx, o)
+		}
+		advance(tx, o)
 	}
 	return &pb.RecordAdDeliveryResponse{}, nil
 }

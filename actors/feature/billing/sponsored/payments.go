@@ -18,7 +18,7 @@ func payable(v *entity.View, req *pb.PayableAdRequest) (*pb.PayableAdResponse, e
 	if err != nil {
 		return nil, err
 	}
-	if err := checkPolicy(v, campaignOf(o)); err != nil {
+	if err := validateAd(v, o); err != nil {
 		return nil, err
 	}
 	if least := max(viewerStep, minAudience.Of(v)); o.Ad.AudienceOnly && int(o.AudienceSize) < least+int(noise(v, o.Id, 0)) {
@@ -27,27 +27,38 @@ func payable(v *entity.View, req *pb.PayableAdRequest) (*pb.PayableAdResponse, e
 	return &pb.PayableAdResponse{Order: o}, requireSlot(v, o.Id)
 }
 
-func pendingPayments(v *entity.View, _ *pb.PendingAdPaymentsRequest) (*pb.PendingAdPaymentsResponse, error) {
-	return &pb.PendingAdPaymentsResponse{Orders: pendingOrders(v)}, nil
-}
-
-func pendingOrders(v entity.Viewer) (pending []*pb.AdOrder) {
-	for _, o := range orders.Scan(v, nil) {
-		if o.Payment == pb.AdOrder_AWAITING_CHECKOUT || o.Payment == pb.AdOrder_AUTHORIZED {
-			pending = append(pending, o)
+func pendingPayments(v *entity.View, req *pb.PendingAdPaymentsRequest) (*pb.PendingAdPaymentsResponse, error) {
+	resp := &pb.PendingAdPaymentsResponse{}
+	for _, o := range allOrders(v) {
+		if awaitsProvider(o) || req.Paid && o.Payment == pb.AdOrder_PAID {
+			o.Suspended = user.IsSuspended(v)
+			resp.Orders = append(resp.Orders, o)
 		}
 	}
-	return pending
+	return resp, nil
+}
+
+// awaitsProvider reports whether an order has an open checkout, a hold, or a refund in progress.
+func awaitsProvider(o *pb.AdOrder) bool {
+	return o.Payment == pb.AdOrder_AWAITING_CHECKOUT || o.Payment == pb.AdOrder_AUTHORIZED || refundDue(o) > 0
 }
 
 // recordPayment accepts a new checkout only if the order has none, and only moves a checkout forward. Repeated
 // and reordered calls therefore change nothing.
 func recordPayment(tx *entity.Tx, req *pb.RecordAdPaymentRequest) (*pb.RecordAdPaymentResponse, error) {
 	o := orders.Edit(tx, pb.AdOrderKey{Campaign: req.CampaignId})
+	if o.Payment == pb.AdOrder_PAID && req.Payment == pb.AdOrder_PAID && o.CheckoutId == req.CheckoutId {
+		o.Returned = max(o.Returned, min(req.Returned, o.Budget))
+		advance(tx, o)
+		return &pb.RecordAdPaymentResponse{}, nil
+	}
 	isNew := o.CheckoutId == "" && req.Payment == pb.AdOrder_AWAITING_CHECKOUT
 	advances := o.CheckoutId == req.CheckoutId && o.Payment != pb.AdOrder_PAID && (req.Payment == 0 || req.Payment > o.Payment)
 	if o.Id == 0 || req.CheckoutId == "" || !isNew && !advances {
 		return &pb.RecordAdPaymentResponse{}, nil
+	}
+	if req.Payment >= pb.AdOrder_AUTHORIZED || o.Payment == pb.AdOrder_AUTHORIZED {
+		o.HoldExpired = req.Payment == 0 && o.Review != pb.AdOrder_REJECTED
 	}
 	o.CheckoutId = req.CheckoutId
 	o.Payment = req.Payment
@@ -56,35 +67,32 @@ func recordPayment(tx *entity.Tx, req *pb.RecordAdPaymentRequest) (*pb.RecordAdP
 	}
 	switch o.Payment {
 	case pb.AdOrder_AWAITING_CHECKOUT:
-		tx.TellAtAnonymous(nil, tx.Now().Add(paymentPollInterval), &pb.PollAdPaymentsRequest{})
 	case pb.AdOrder_AUTHORIZED:
 		if o.Review != pb.AdOrder_PENDING { // An earlier hold expired during the review.
 			tx.EmitAnonymous(&pb.AdPaymentDue{})
 		}
 	case pb.AdOrder_PAID:
-		publishOrder(tx, o, &pb.Prepayment{Buyer: tx.Self().ID, MaxViewers: o.MaxViewers})
-		if user.IsSuspended(tx) {
-			pauseOrder(tx, o)
-		}
+		account, _ := user.Accounts.Get(tx)
+		o.Returned = max(0, min(req.Returned, o.Budget))
+		publishOrder(tx, o, &pb.Prepayment{
+			Buyer:      tx.Self().ID,
+			BuyerId:    account.GetUserId(),
+			MaxViewers: o.MaxViewers,
+			Budget:     o.Budget,
+			Currency:   o.Currency,
+		})
 	default:
 		o.CheckoutId = ""
 		o.Payment = 0
 	}
-	saveOrder(tx, o)
+	advance(tx, o)
 	return &pb.RecordAdPaymentResponse{Stored: true}, nil
-}
-
-func pollPayments(tx *entity.Tx, req *pb.PollAdPaymentsRequest) (*pb.PollAdPaymentsResponse, error) {
-	if len(pendingOrders(tx)) > 0 {
-		tx.EmitAnonymous(&pb.AdPaymentDue{})
-		tx.TellAtAnonymous(nil, tx.Now().Add(paymentPollInterval), req)
-	}
-	return &pb.PollAdPaymentsResponse{}, nil
 }
 
 // publishOrder sends a paid order to the tenant, which shows it only if this version is approved.
 func publishOrder(tx *entity.Tx, o *pb.AdOrder, first *pb.Prepayment) {
 	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.PublishCampaignRequest{
 		Id: o.Id, Campaign: campaignOf(o), InReview: o.Review != pb.AdOrder_APPROVED, Prepayment: first,
+		BuyerSuspended: user.IsSuspended(tx),
 	})
 }

@@ -26,6 +26,7 @@ func publish(tx *entity.Tx, req *pb.PublishCampaignRequest) (*pb.PublishCampaign
 	if row.Prepayment != nil {
 		row.Campaign = req.Campaign
 		row.InReview = req.InReview
+		row.BuyerSuspended = req.BuyerSuspended
 		campaigns.Put(tx, key, row)
 	}
 	return &pb.PublishCampaignResponse{}, nil
@@ -79,7 +80,7 @@ func addViewers(tx *entity.Tx, id uint64, n uint32) {
 	row.Prepayment.Viewers += n
 	campaigns.Put(tx, key, row)
 	if billedViewers(tx, id, row.Prepayment) != before {
-		reportDelivery(tx, id, row.Prepayment, row.Paused)
+		reportDelivery(tx, id, row, false)
 	}
 }
 
@@ -99,10 +100,15 @@ func noise(v entity.Viewer, id uint64, step uint32) uint32 {
 	return binary.BigEndian.Uint32(v.KeyedHash("ad noise", fmt.Sprint(id), fmt.Sprint(step))) % viewerStep
 }
 
-// reportDelivery updates the order of a campaign. It does nothing for the operator's campaigns, whose p is nil.
-func reportDelivery(tx *entity.Tx, id uint64, p *pb.Prepayment, stopped bool) {
-	if p != nil {
-		tx.Tell(userRef(tx, p.Buyer), &pb.RecordAdDeliveryRequest{CampaignId: id, Viewers: billedViewers(tx, id, p), Stopped: stopped})
+// reportDelivery updates the order of a campaign. It does nothing for the operator's campaigns.
+func reportDelivery(tx *entity.Tx, id uint64, row *pb.StoredCampaign, deleted bool) {
+	if p := row.GetPrepayment(); p != nil {
+		tx.Tell(userRef(tx, p.Buyer), &pb.RecordAdDeliveryRequest{
+			CampaignId: id,
+			Viewers:    billedViewers(tx, id, p),
+			Stopped:    row.Paused,
+			Deleted:    deleted,
+		})
 	}
 }
 

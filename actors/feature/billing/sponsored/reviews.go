@@ -81,6 +81,6 @@ func recordReview(tx *entity.Tx, req *pb.RecordAdReviewRequest) (*pb.RecordAdRev
 	case pb.AdOrder_PAID:
 		publishOrder(tx, o, nil)
 	}
-	saveOrder(tx, o)
+	advance(tx, o)
 	return &pb.RecordAdReviewResponse{}, nil
 }

@@ -36,7 +36,10 @@ var Feature = entity.Feature{Name: "sponsored", Parts: []entity.Part{
 
 	entity.Command(addAudience),
 	entity.Query(matchNumber),
+	entity.Command(addMatches),
+	entity.Command(deleteMatches),
 	entity.Command(joinAudience),
+	entity.Command(leaveAudience),
 
 	entity.Query(listAds),
 	entity.Command(createAd),
@@ -47,6 +50,8 @@ var Feature = entity.Feature{Name: "sponsored", Parts: []entity.Part{
 	entity.Command(countMatch),
 	entity.After(onAccountErased),
 	entity.After(onSanctionImposed),
+	entity.After(onSanctionLifted),
+	entity.Before(beforeExpireSanction),
 
 	entity.Query(payable),
 	entity.Query(pendingPayments),

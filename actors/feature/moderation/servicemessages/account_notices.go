@@ -48,7 +48,10 @@ func sendAccountNotice(tx *entity.Tx, req *pb.AccountNoticeRequest) (*pb.Service
 	settings, _ := user.PushSettings.Get(tx)
 	texts, dateLayout := noticeTextsIn(settings.GetLanguage())
 	switch {
-	case account.GetCreatedAt() == 0 || account.ErasedAt != 0 || texts[req.Kind].title == "":
+	case account.GetCreatedAt() == 0 || account.ErasedAt != 0:
+	case req.Kind >= pb.AccountNoticeRequest_AD_REFUND:
+		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: refundNotice(settings.GetLanguage(), req)})
+	case texts[req.Kind].title == "":
 	case tx.Now().UnixMilli() < req.SendAt: // Timers can fire early.
 		user.ScheduleNotice(tx, req)
 	default:

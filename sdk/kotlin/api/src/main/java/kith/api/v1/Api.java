@@ -361,7 +361,7 @@ public final class Api {
     }
   }
 
-  /** Ads lets users buy sponsored messages, if the policy key `sponsored_self_service` is on. An advertiser calls Create and Pay. Staff then review the ad, which runs until its budget is spent. */
+  /** Ads lets users buy sponsored messages, if the policy key `sponsored_self_service` is on. An advertiser calls Create and Pay. Staff then review the ad, which runs until its budget is spent. If it ends earlier, the rest of the budget is refunded. */
   public static final class Ads {
     private Ads() {}
 
@@ -385,7 +385,7 @@ public final class Api {
       return new Method<>("Ads.AddAudience", AddAdAudienceRequest.getDefaultInstance(), AddAdAudienceResponse.getDefaultInstance(), 0, 0, 0);
     }
 
-    /** Ads.Delete stops and deletes an order. It releases a hold on the card, but does not refund a charge. */
+    /** Ads.Delete stops and deletes an order. It releases a hold on the card, or refunds the unspent budget. */
     public static Method<DeleteAdRequest, DeleteAdResponse> delete() {
       return new Method<>("Ads.Delete", DeleteAdRequest.getDefaultInstance(), DeleteAdResponse.getDefaultInstance(), 0, 1, 0);
     }

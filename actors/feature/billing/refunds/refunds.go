@@ -1,0 +1,174 @@
+// Package refunds stores the ledger of internal/service/reconciler: the refunds that are in progress, and the
+// provider account of each tenant. The ledger belongs to no tenant, so money is returned even after its payer or
+// their tenant has been deleted.
+package refunds
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Feature implements the Refunds service.
+var Feature = entity.Feature{Name: "refunds", Parts: []entity.Part{
+	entity.Command(queue),
+	entity.Command(record),
+	entity.Query(list),
+	entity.Command(saveAccount),
+	entity.Command(deleteAccount),
+	entity.Query(listAccounts),
+}}
+
+// Ledger returns the entity that the server uses.
+func Ledger() entity.Ref { return entity.Name(0, "refund ledger") }
+
+// PageSize is the number of rows in a full page of a list.
+const PageSize = 100
+
+const (
+	day = 24 * time.Hour
+	// A failed attempt is repeated after the refund's age, within these bounds.
+	minRetryDelay, maxRetryDelay = time.Minute, day
+	// reversalWindow is how long a bank can send a completed refund back. See https://docs.stripe.com/refunds.
+	reversalWindow = 30 * day
+	// retryWindow is how long a refund is attempted.
+	retryWindow = 180 * day
+
+	// maxIDBytes is Stripe's limit for IDs.
+	maxIDBytes = 255
+
+	keyPurpose = "provider keys"
+)
+
+var (
+	refunds  = entity.TableBy[pb.RefundKey]()
+	accounts = entity.TableBy[pb.BillingAccountKey]()
+)
+
+// queue keeps the amounts of the first request, so that concurrent and repeated attempts agree on them.
+func queue(tx *entity.Tx, req *pb.QueueRefundRequest) (*pb.QueueRefundResponse, error) {
+	if !isID(req.Refund.GetId()) {
+		return nil, entity.ErrFieldRequired.With("refund.id")
+	}
+	key := pb.RefundKey{Id: req.Refund.Id}
+	r := refunds.Edit(tx, key)
+	if r.Id == "" {
+		r = req.Refund.CloneVT()
+		r.CreatedAt = tx.Now().UnixMilli()
+		r.DueAt = r.CreatedAt
+	}
+	r.Keys = nil
+	r.SealedKeys = seal(tx, req.Refund.Keys...)
+	refunds.Put(tx, key, r)
+	return &pb.QueueRefundResponse{Refund: withKeys(tx, r)}, nil
+}
+
+func isID(id string) bool { return id != "" && len(id) <= maxIDBytes && !strings.Contains(id, "\x00") }
+
+func record(tx *entity.Tx, req *pb.RecordRefundRequest) (*pb.RecordRefundResponse, error) {
+	if !isID(req.Id) {
+		return nil, entity.ErrFieldRequired.With("id")
+	}
+	key := pb.RefundKey{Id: req.Id}
+	r := refunds.Edit(tx, key)
+	if r.Id == "" {
+		return &pb.RecordRefundResponse{}, nil
+	}
+	now := tx.Now()
+	age := now.Sub(time.UnixMilli(r.CreatedAt))
+	done := req.Result == pb.RecordRefundRequest_DONE
+	resp := &pb.RecordRefundResponse{First: done && r.DoneAt == 0, Abandoned: !done && age >= retryWindow}
+	r.DueAt = now.Add(min(max(age, minRetryDelay), maxRetryDelay)).UnixMilli()
+	if done {
+		r.Charged = req.Charged
+		r.Returned = req.Returned
+		r.Currency = req.Currency
+		r.Payer = 0
+		r.DueAt = now.Add(day).UnixMilli()
+	}
+	if resp.First {
+		r.DoneAt = now.UnixMilli()
+	}
+	if resp.Abandoned || done && (r.Unrecorded || now.Sub(time.UnixMilli(r.DoneAt)) >= reversalWindow) {
+		refunds.Delete(tx, key)
+	} else {
+		refunds.Put(tx, key, r)
+	}
+	resp.Refund = withKeys(tx, r)
+	return resp, nil
+}
+
+func list(v *entity.View, req *pb.ListRefundsRequest) (*pb.ListRefundsResponse, error) {
+	if req.After != "" && !isID(req.After) {
+		return nil, entity.ErrFieldInvalid.With("after", "must be the ID of a refund")
+	}
+	resp := &pb.ListRefundsResponse{}
+	for _, r := range refunds.ScanAfter(v, nil, pb.RefundKey{Id: req.After}) {
+		resp.Refunds = append(resp.Refunds, withKeys(v, r))
+		if len(resp.Refunds) == PageSize {
+			break
+		}
+	}
+	return resp, nil
+}
+
+func withKeys(v entity.Viewer, r *pb.Refund) *pb.Refund {
+	r = r.CloneVT()
+	r.Keys = unseal(v, r.SealedKeys)
+	r.SealedKeys = nil
+	return r
+}
+
+func saveAccount(tx *entity.Tx, req *pb.SaveBillingAccountRequest) (*pb.SaveBillingAccountResponse, error) {
+	if req.Account.GetKey().GetKey() == "" {
+		return nil, entity.ErrFieldRequired.With("account.key")
+	}
+	key := pb.BillingAccountKey{Tenant: req.Account.Tenant}
+	old := accounts.Edit(tx, key)
+	accounts.Put(tx, key, &pb.BillingAccount{
+		Tenant:       key.Tenant,
+		SealedKey:    seal(tx, req.Account.Key),
+		SellsAds:     old.SellsAds || req.Account.SellsAds,
+		ReconciledAt: max(old.ReconciledAt, req.Account.ReconciledAt),
+		ServedAt:     max(old.ServedAt, req.Account.ServedAt),
+	})
+	return &pb.SaveBillingAccountResponse{}, nil
+}
+
+func deleteAccount(tx *entity.Tx, req *pb.DeleteBillingAccountRequest) (*pb.DeleteBillingAccountResponse, error) {
+	accounts.Delete(tx, pb.BillingAccountKey{Tenant: req.Tenant})
+	return &pb.DeleteBillingAccountResponse{}, nil
+}
+
+func listAccounts(v *entity.View, req *pb.ListBillingAccountsRequest) (*pb.ListBillingAccountsResponse, error) {
+	resp := &pb.ListBillingAccountsResponse{}
+	for _, a := range accounts.ScanRange(v, pb.BillingAccountKey{Tenant: req.From}, pb.BillingAccountKey{Tenant: math.MaxUint32}) {
+		a = a.CloneVT()
+		a.Key = unseal(v, a.SealedKey)[0]
+		a.SealedKey = nil
+		resp.Accounts = append(resp.Accounts, a)
+		if len(resp.Accounts) == PageSize {
+			break
+		}
+	}
+	return resp, nil
+}
+
+func seal(v entity.Viewer, keys ...*pb.ProviderKey) []byte {
+	data, err := (&pb.Refund{Keys: keys}).MarshalVT()
+	if err != nil {
+		panic(err)
+	}
+	return entity.Seal(v, keyPurpose, data)
+}
+
+func unseal(v entity.Viewer, sealed []byte) []*pb.ProviderKey {
+	r := &pb.Refund{}
+	if data, ok := entity.Unseal(v, keyPurpose, sealed); !ok || r.UnmarshalVT(data) != nil {
+		panic("refunds: a stored key is corrupt")
+	}
+	return r.Keys
+}

@@ -1,0 +1,42 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/feature/billing/refunds"
+	"kith/actors/tenancy"
+	"kith/internal/payment"
+	"kith/internal/service/reconciler"
+)
+
+func (n *Node) reconcilerService() service {
+	ctx, cancel := context.WithCancel(context.Background())
+	return service{
+		Open: func() error {
+			n.reconciler = &reconciler.Reconciler{Deps: reconciler.Deps{
+				Registry:  n.registry,
+				Node:      n.Host,
+				Tenants:   n.Tenants,
+				Pool:      n.outbound,
+				Log:       n.Log,
+				Now:       func() time.Time { return n.Host.Now() },
+				Leads:     func() bool { return n.Host.Leading() != nil && n.Host.Owns(refunds.Ledger()) },
+				IsDeleted: func(t entity.Tenant) bool { return n.Host.Deletions().Has(t) },
+				Account:   n.premiumAccount,
+				Sweep:     func(ctx context.Context, s *reconciler.Sweep) error { return n.premium.Sweep(ctx, s) },
+				FakeURL:   n.Config.Payments.FakeURL,
+				Rehearsal: n.Config.Rehearsal,
+			}}
+			return nil
+		},
+		Run:    func() { n.reconciler.Run(ctx) },
+		Stop:   infallible(cancel),
+		StopAt: stopRequests,
+	}
+}
+
+func (n *Node) premiumAccount(t *tenancy.Tenant) payment.Account {
+	return n.configOf(t).PremiumAccount(t.Name)
+}

@@ -1,0 +1,169 @@
+package reconciler
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/feature/billing/refunds"
+	"kith/actors/pb"
+	"kith/actors/tenancy"
+	"kith/actors/user"
+	"kith/internal/payment"
+)
+
+const (
+	day = 24 * time.Hour
+	// missingGrace is how long a tenant can be absent from the configuration before its sales are refunded. It
+	// leaves time to correct a mistake.
+	missingGrace = day
+	// suspensionGrace is how long a tenant can be suspended before its sales are refunded.
+	suspensionGrace = 7 * day
+	// retireAfter is how long an account stays in the ledger after its last use. An open checkout page can be paid
+	// for one day of it.
+	retireAfter = 3 * day
+	// abandonAfter is how long an account that is no longer in use is kept while the provider rejects its key.
+	abandonAfter = 30 * day
+)
+
+// A Sweep is one comparison of an account at the provider with the store.
+type Sweep struct {
+	Number  entity.Tenant
+	Tenant  *tenancy.Tenant // nil if the tenant is gone for its users, so that none of its sales is live
+	Account payment.Account
+	// SellsAds is whether the tenant has ever sold ads.
+	SellsAds bool
+	// Previous is the time of the last complete sweep.
+	Previous time.Time
+	// UnusedFrom is the last time at which the account's subscriptions are known to have been provided.
+	UnusedFrom time.Time
+	// Live is set by Deps.Sweep if the account has an ad or a subscription that continues.
+	Live bool
+}
+
+// A tenantState is what decides whether a tenant's sales are live. A change makes its account due.
+type tenantState struct {
+	served, deleted, premium, ads bool
+	key                           string
+}
+
+// Remember stores the account with which a tenant sells. Call it before a checkout is created.
+func (r *Reconciler) Remember(ctx context.Context, t *tenancy.Tenant) error {
+	account := r.Account(t)
+	if account.Key == "" {
+		return nil
+	}
+	row := &pb.BillingAccount{Tenant: uint32(t.Number), Key: KeyOf(account), SellsAds: conversation.SponsoredSelfService.Of(t.Policy)}
+	if !t.Suspended {
+		row.ServedAt = r.Now().UnixMilli()
+	}
+	return r.save(ctx, row)
+}
+
+func (r *Reconciler) save(ctx context.Context, row *pb.BillingAccount) error {
+	_, err := call[*pb.SaveBillingAccountResponse](ctx, r, &pb.SaveBillingAccountRequest{Ledger: refunds.Ledger().ID, Account: row})
+	return err
+}
+
+func (r *Reconciler) rememberAll(ctx context.Context) error {
+	for _, t := range r.Tenants.All() {
+		if err := r.Remember(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// LastAccount returns the account in a tenant's settings, or else the one with which it last sold. Its Key is empty if
+// there is neither.
+func (r *Reconciler) LastAccount(ctx context.Context, tenant entity.Tenant) (payment.Account, error) {
+	if r.Rehearsal {
+		return payment.Account{}, nil
+	}
+	if t := r.Tenants.Get(tenant); t != nil && r.Account(t).Key != "" {
+		return r.Account(t), nil
+	}
+	page, err := call[*pb.ListBillingAccountsResponse](ctx, r, &pb.ListBillingAccountsRequest{Ledger: refunds.Ledger().ID, From: uint32(tenant)})
+	if err != nil || len(page.Accounts) == 0 || page.Accounts[0].Tenant != uint32(tenant) {
+		return payment.Account{}, err
+	}
+	return r.accountOf(page.Accounts[0].Key), nil
+}
+
+// reconcileAccounts sweeps each account whose tenant's state differs from swept, which it updates. If retry is true, it
+// also sweeps those whose last complete sweep is a day old.
+func (r *Reconciler) reconcileAccounts(ctx context.Context, swept map[entity.Tenant]tenantState, retry bool) error {
+	req := &pb.ListBillingAccountsRequest{Ledger: refunds.Ledger().ID}
+	for {
+		page, err := call[*pb.ListBillingAccountsResponse](ctx, r, req)
+		if err != nil {
+			return err
+		}
+		for _, row := range page.Accounts {
+			tenant := entity.Tenant(row.Tenant)
+			state := r.stateOf(tenant)
+			old, known := swept[tenant]
+			if known && old == state && (!retry || r.Now().Sub(time.UnixMilli(row.ReconciledAt)).Abs() < day) {
+				continue
+			}
+			swept[tenant] = state
+			if err := r.reconcile(ctx, row, state); err != nil {
+				delete(swept, tenant)
+				r.warn(ctx, "could not reconcile with the payment provider; retrying within an hour", err, "tenant", tenant)
+			}
+		}
+		if len(page.Accounts) < refunds.PageSize {
+			return nil
+		}
+		req = &pb.ListBillingAccountsRequest{Ledger: req.Ledger, From: page.Accounts[len(page.Accounts)-1].Tenant + 1}
+	}
+}
+
+func (r *Reconciler) stateOf(tenant entity.Tenant) tenantState {
+	t := r.Tenants.Get(tenant)
+	if t == nil {
+		return tenantState{deleted: r.IsDeleted(tenant)}
+	}
+	return tenantState{served: !t.Suspended, premium: user.PremiumEnabled.Of(t.Policy), ads: conversation.ShowsAds(t.Policy), key: r.Account(t).Key}
+}
+
+// reconcile sweeps one account, and removes it from the ledger once it is no longer needed.
+func (r *Reconciler) reconcile(ctx context.Context, row *pb.BillingAccount, state tenantState) error {
+	started := r.Now()
+	unused := started.Sub(time.UnixMilli(row.ServedAt))
+	s := &Sweep{
+		Number:     entity.Tenant(row.Tenant),
+		Tenant:     r.Tenants.Get(entity.Tenant(row.Tenant)),
+		SellsAds:   row.SellsAds,
+		Previous:   time.UnixMilli(row.ReconciledAt),
+		UnusedFrom: time.UnixMilli(min(row.ReconciledAt, row.ServedAt)),
+	}
+	switch {
+	case state.served, state.deleted:
+	case s.Tenant == nil && unused < missingGrace, s.Tenant != nil && unused < suspensionGrace:
+		return nil
+	default:
+		s.Tenant = nil
+	}
+	var err error
+	if s.Account, err = r.LastAccount(ctx, s.Number); err != nil {
+		return err
+	}
+	if s.Account.Key != "" {
+		err = r.Sweep(ctx, s)
+	}
+	isRetired := err == nil && !s.Live && unused >= retireAfter || errors.Is(err, payment.ErrRejected) && unused >= abandonAfter
+	switch {
+	case state.key == "" && isRetired:
+		_, err = call[*pb.DeleteBillingAccountResponse](ctx, r, &pb.DeleteBillingAccountRequest{Ledger: refunds.Ledger().ID, Tenant: row.Tenant})
+	case err == nil && s.Account.Key != "":
+		done := &pb.BillingAccount{Tenant: row.Tenant, Key: KeyOf(s.Account), ReconciledAt: started.UnixMilli()}
+		if s.Live {
+			done.ServedAt = done.ReconciledAt
+		}
+		err = r.save(ctx, done)
+	}
+	return err
+}

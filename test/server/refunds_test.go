@@ -1,0 +1,317 @@
+package server_test
+
+import (
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"kith/actors/pb"
+	"kith/internal/cli"
+	"kith/internal/payment"
+	"kith/internal/payment/fake"
+	"kith/internal/server/servertest"
+)
+
+func TestRefunds_UnspentAdBudget(t *testing.T) {
+	t.Parallel()
+	campaign := func(id string) uint64 {
+		number, _ := strconv.ParseUint(id, 10, 64)
+		return number
+	}
+	for name, end := range map[string]func(se *seller, id string){
+		"the advertiser deletes it": func(se *seller, id string) { se.user("ann").call("Ads.Delete", `{"campaign_id":%s}`, id) },
+		"the operator deletes it": func(se *seller, id string) {
+			se.callTenant("Campaigns.Delete", &pb.DeleteCampaignRequest{Id: campaign(id)})
+			se.awaitAds(`"returned":800`, `"ended":true`)
+		},
+		"it stays paused": func(se *seller, id string) {
+			se.callTenant("Campaigns.Pause", &pb.PauseCampaignRequest{Id: campaign(id), Paused: true})
+			se.awaitAds("STOPPED")
+			se.restartAfter(29*oneDay, sellsAds)
+			se.awaitMoney(fake.Totals{Charged: 1000})
+			se.restartAfter(2*oneDay, sellsAds)
+		},
+		"it expires": func(se *seller, _ string) {
+			se.restartAfter(181*oneDay, sellsAds)
+			se.awaitAds("EXPIRED", `"returned":800`)
+		},
+		"ads and the key are removed": func(se *seller, _ string) { se.restartAfter(time.Minute) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			se := startSeller(t, sellsAds)
+			end(se, se.runAd())
+			se.awaitNotice("ann", "10.00", "2.00", "8.00")
+			se.restartAfter(40*oneDay, sellsAds)
+			se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+		})
+	}
+}
+
+func TestRefunds_ErasedAdvertiser(t *testing.T) {
+	t.Parallel()
+	se := startSeller(t, sellsAds)
+	se.runAd()
+	se.s.erase(t, "ann")
+	se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+}
+
+func TestRefunds_FailedRefundIsReturnedOnce(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]fake.Fault{"lost request": fake.LoseRequest, "lost response": fake.LoseResponse, "declined": fake.NoFault} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			se := startSeller(t, sellsAds)
+			id := se.runAd()
+			if fault == fake.NoFault {
+				se.provider.SetRefundStatus("failed")
+			}
+			var tried atomic.Bool
+			se.provider.Intercept(func(r *http.Request) fake.Fault {
+				if r.Method != http.MethodPost || r.URL.Path != "/v1/refunds" {
+					return fake.NoFault
+				}
+				tried.Store(true)
+				return fault
+			})
+			se.user("ann").call("Ads.Delete", `{"campaign_id":%s}`, id)
+			servertest.Eventually(t, "the first attempt", tried.Load)
+			se.user("ann").call("Ads.List", `{}`).Want(t, 200, `"returning":800`).WantNot(t, "Sale")
+
+			se.s.Close(t)
+			se.provider.Intercept(nil)
+			se.provider.SetRefundStatus("succeeded")
+			se.restartAfter(2*oneDay, sellsAds)
+			se.awaitNotice("ann", "10.00", "2.00", "8.00")
+			se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+
+			se.provider.ChangeRefunds("succeeded", "failed") // The bank sends the money back.
+			se.restartAfter(2*oneDay, sellsAds)
+			se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+			se.user("ann").call("Ads.List", `{}`).WantNot(t, "Shop")
+		})
+	}
+}
+
+func TestRefunds_SuspendedAdvertiser(t *testing.T) {
+	t.Parallel()
+	se := startSeller(t, sellsAds)
+	se.runAd()
+	se.submitAd()
+	se.staff().call("Users.Suspend", `{"user_id":"ann","reason":"spam"}`)
+	se.decide("APPROVE_AD")
+	se.restartAfter(time.Minute, sellsAds)
+	se.awaitMoney(fake.Totals{Charged: 1000, Holds: 1})
+	wantContains(t, "the campaigns", se.callTenant("Campaigns.List", &pb.ListCampaignsRequest{}), "BUYER_SUSPENDED", `"ann"`)
+
+	se.staff().call("Users.Reinstate", `{"user_id":"ann"}`)
+	se.awaitMoney(fake.Totals{Charged: 2000})
+	servertest.Eventually(t, "both ads run", func() bool {
+		return strings.Count(se.callTenant("Campaigns.List", &pb.ListCampaignsRequest{}), "RUNNING") == 2
+	})
+}
+
+func TestRefunds_ExpiredHoldIsExplained(t *testing.T) {
+	t.Parallel()
+	se := startSeller(t, sellsAds)
+	se.submitAd()
+	se.awaitAds(`"held":1000`)
+	se.provider.ExpireHolds()
+	se.decide("APPROVE_AD")
+	se.awaitAds("DRAFT", `"hold_expired":true`)
+}
+
+func TestRefunds_PremiumTurnedOff(t *testing.T) {
+	t.Parallel()
+	se := startSeller(t, premiumOn, premiumPrice)
+	se.subscribe("ann")
+	se.restartAfter(15*oneDay, premiumOn, premiumPrice)
+	se.awaitMoney(fake.Totals{Charged: 3000, Subscriptions: 1})
+	se.restartAfter(time.Hour)
+	servertest.Eventually(t, "the refund", func() bool { return se.provider.Totals().Refunded > 0 })
+	// A month has 28 to 31 days, of which 15 were used.
+	if got := se.provider.Totals(); got.Subscriptions != 0 || got.Refunded < 1390 || got.Refunded > 1550 {
+		t.Errorf("Totals = %+v, want no subscription, and about half of the price refunded", got)
+	}
+	se.restartAfter(4 * oneDay)
+	servertest.Eventually(t, "the key is forgotten", func() bool { return len(se.accounts()) == 0 })
+}
+
+func TestRefunds_SuspendedSubscriberIsNotChargedAgain(t *testing.T) {
+	t.Parallel()
+	se := startSeller(t, premiumOn, premiumPrice)
+	se.subscribe("ann")
+	se.subscribe("bob")
+	se.staff().call("Users.Suspend", `{"user_id":"ann","reason":"spam"}`)
+	se.restartAfter(time.Until(time.Now().AddDate(0, 1, -1)), premiumOn, premiumPrice)
+	se.provider.Renew("", true)
+	se.awaitMoney(fake.Totals{Charged: 9000, Subscriptions: 1})
+}
+
+func TestRefunds_TenantDeleted(t *testing.T) {
+	t.Parallel()
+	se := startSeller(t, premiumOn, premiumPrice)
+	se.subscribe("ann")
+	se.s.runTenant(t, "create acme")
+	se.s.runTenant(t, "set acme premium.enabled=true premium.price=500 premium.stripe_secret=sk_test_fake_acme")
+	must(t, fake.Pay(httpClient{t, se.s.HTTPURL(), bearer(se.s.tenantToken(t, "acme", "ann"))}.premiumCheckout()))
+	se.s.runTenant(t, "delete acme --yes")
+	se.awaitMoney(fake.Totals{Charged: 3500, Refunded: 500, Subscriptions: 1})
+}
+
+func TestRefunds_RestoreForgetsSales(t *testing.T) {
+	t.Parallel()
+	settings := []string{sellsAds, premiumOn, premiumPrice}
+	se := startSeller(t, settings...)
+	se.subscribe("bob")
+	se.user("ann").call("Dialogs.Sync", `{}`)
+	backup, _ := se.s.backUp(t, "before")
+	se.subscribe("ann")
+	se.runAd()
+	se.submitAd()
+	original := se.s
+	original.Close(t)
+
+	var requests atomic.Int32
+	se.provider.Intercept(func(*http.Request) fake.Fault {
+		requests.Add(1)
+		return fake.NoFault
+	})
+	rehearsal := original.newDataDirWithKeys(t)
+	must(t, (&cli.RestoreCmd{Src: backup, Dest: rehearsal, Rehearsal: true}).Execute(io.Discard, io.Discard))
+	se.ahead.Add(int64(2 * oneDay))
+	se.start(rehearsal, settings...)
+	se.user("bob").tryCall("Premium.SetRenewal", `{}`).Want(t, 404, "premium_not_for_sale")
+	se.s.AwaitSettled()
+	se.s.Close(t)
+	if n := requests.Load(); n != 0 {
+		t.Errorf("the rehearsal sent %d requests to the provider", n)
+	}
+
+	se.start(original.restoreWithKeys(t, backup), settings...)
+	se.awaitMoney(fake.Totals{Charged: 7000, Refunded: 3800, Subscriptions: 1})
+	se.user("bob").call("Premium.Get", `{}`).Want(t, 200, "RENEWING")
+}
+
+func TestRefunds_LeavesOtherSalesAlone(t *testing.T) {
+	t.Parallel()
+	settings := []string{sellsAds, premiumOn, premiumPrice}
+	se := startSeller(t, settings...)
+	se.subscribe("ann")
+	se.runAd()
+	for _, reference := range []string{"", "shirt", "premium:7", "ad:7:7", "app:7:7"} {
+		for _, interval := range []string{"", "month"} {
+			page, err := se.account().CreateCheckout(t.Context(), payment.CheckoutRequest{Reference: reference, Interval: interval, Amount: 100, Currency: "USD"})
+			must(t, err)
+			must(t, fake.Pay(page.URL))
+			_, err = se.account().Capture(t.Context(), page.ID)
+			must(t, err)
+		}
+	}
+	se.s.Close(t)
+	se.provider.Intercept(func(r *http.Request) fake.Fault {
+		if r.Method != http.MethodGet {
+			t.Errorf("another server with the same account sent %s %s", r.Method, r.URL.Path)
+		}
+		return fake.NoFault
+	})
+	se.start(t.TempDir(), settings...)
+	se.awaitMoney(fake.Totals{Charged: 5000, Subscriptions: 6})
+}
+
+func TestRefunds_AdoptsSalesWithoutAMark(t *testing.T) {
+	t.Parallel()
+	settings := []string{sellsAds, premiumOn, premiumPrice}
+	se := startSeller(t, settings...)
+	se.provider.Intercept(func(r *http.Request) fake.Fault {
+		r.Form.Del("metadata[kith_owner]")
+		r.Form.Del("subscription_data[metadata][kith_owner]")
+		return fake.NoFault
+	})
+	se.subscribe("ann")
+	se.runAd()
+	se.provider.Intercept(nil)
+	se.restartAfter(time.Minute, settings...)
+
+	se.s.Close(t)
+	se.ahead.Add(int64(2 * oneDay))
+	cfg := servertest.Config(t, se.s.Dir, "payments.fake_url="+se.url, "tenants.other.profile=dev")
+	delete(cfg.Tenants, "demo")
+	cfg.Clock = laterClock{se.s.Config.Clock, 2 * oneDay}
+	_, err := startWithConfig(t, cfg)
+	must(t, err)
+	servertest.Eventually(t, "the sales of the removed tenant are refunded", func() bool {
+		totals := se.provider.Totals()
+		return totals.Subscriptions == 0 && totals.Refunded > 3790
+	})
+}
+
+func TestRefunds_OfflineBot(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		bot      func(sh *shop, order string)
+		refunded int64
+	}{
+		"confirms":   {func(sh *shop, order string) { sh.wantPaidOnce(order) }, 0},
+		"is offline": {func(*shop, string) {}, 2000},
+		"skips its updates": {func(sh *shop, _ string) {
+			sh.s.SendText(sh.t, "ann", sh.chat, "hello?")
+			sh.s.AwaitSettled()
+			sh.bot.call("getUpdates", `{"offset":-1}`)
+		}, 2000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sh := startShop(t)
+			order := sh.authorize()
+			sh.approve(order)
+			sh.awaitOrder(order, `"PAID"`)
+			sh.s.AwaitSettled()
+			test.bot(sh, order)
+			sh.s.AwaitSettled()
+			sh.s.Close(t)
+			sh.use(startServerLater(t, sh.s.Dir, 25*time.Hour, sh.setting))
+			se := &seller{t: t, provider: sh.provider, s: sh.s}
+			history := func() string { return se.user("ann").call("Messages.History", `{"conversation_id":%s}`, sh.chat).Text }
+			if test.refunded == 0 {
+				servertest.Eventually(t, "the order is deleted", func() bool {
+					return strings.Contains(se.user("ann").tryCall("Payments.GetOrder", `{"order_id":%q}`, order).Text, "order_not_found")
+				})
+			} else {
+				se.awaitNotice("ann", "20.00", "0.00", "20.00")
+				servertest.Eventually(t, "the refund's receipt", func() bool { return strings.Count(history(), "payment_receipt") == 2 })
+			}
+			se.awaitMoney(fake.Totals{Charged: 2000, Refunded: test.refunded})
+		})
+	}
+}
+
+func TestRefunds_BuyerErasedBeforeTheBotLearns(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	order := sh.authorize()
+	sh.approve(order)
+	sh.awaitOrder(order, `"PAID"`)
+	sh.s.erase(t, "ann")
+	sh.awaitTotals(fake.Totals{Charges: 1, Charged: 2000, Refunded: 2000})
+}
+
+func TestRefunds_RestoreKeepsADeliveredPurchase(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	order := sh.begin()
+	page := sh.checkout(order, "")
+	backup, _ := sh.s.backUp(t, "before")
+	must(t, fake.Pay(page))
+	sh.nextUpdate("pre_checkout_query")
+	sh.approve(order)
+	sh.wantPaidOnce(order)
+	sh.s.Close(t)
+	sh.use(startServerLater(t, sh.s.restoreWithKeys(t, backup), 25*time.Hour, sh.setting))
+	servertest.Eventually(t, "the bot is told again", func() bool { return strings.Contains(sh.bot.call("getUpdates", `{}`).Text, "successful_payment") })
+	sh.awaitTotals(fake.Totals{Charges: 1, Charged: 2000, Customers: 1})
+}
