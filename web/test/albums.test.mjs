@@ -98,3 +98,29 @@ browserTest('in a large tribe, too, an album that is deleted leaves the screen',
   await bob.call('Messages.Revoke', { conversation_id, seq });
   await until(0, () => ann.page.getByText('Sharp Island').count());
 });
+
+browserTest('the album of an event for specific people is shown only to them', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const [clara, dmitri] = [await fixture.apiUser('Clara'), await fixture.apiUser('Dmitri')];
+  const conversation_id = await fixture.tribe({ name: `Party of ${ann.id}`, visibility: 'PUBLIC' }, ann);
+  for (const member of [clara, dmitri]) await member.call('Groups.Join', { conversation_id });
+  const day = new Date(Date.now() + 7 * 86_400_000).toISOString().slice(0, 10);
+  const { seq } = await ann.call('Meetups.Create', {
+    request_id: 'party',
+    conversation_id,
+    title: 'Surprise party',
+    zone: 'UTC',
+    starts: `${day}T18:00`,
+    ends: `${day}T20:00`,
+    readers: { kind: 'CHOSEN', user_ids: [clara.id] },
+  });
+  await goes(ann, `#/t/${conversation_id}/${seq}`);
+  await button(ann, 'Add album').click();
+  await sheet(ann).page.getByText('Visible only to people who can see the event.').waitFor();
+  await button(ann, 'Create').click();
+  await ann.page.locator('.one-post').getByRole('button', { name: 'Add photos' }).waitFor();
+  const titles = async (user) =>
+    ((await user.call('Albums.List', { conversation_id })).albums ?? []).map((a) => a.title);
+  assert.deepEqual(await titles(clara), ['Surprise party']);
+  assert.deepEqual(await titles(dmitri), []);
+});

@@ -11,7 +11,7 @@ import { until } from './fixture.mjs';
 const sage = 'assistant~sage';
 
 /** withModel gives Ann a browser, and a group in which Bob and Cat have written. */
-async function withModel(fixture, settings) {
+async function withModel(fixture, settings, ...config) {
   const model = (fixture.model = await FakeModel.start());
   const about = {
     url: model.url,
@@ -24,6 +24,7 @@ async function withModel(fixture, settings) {
   };
   fixture.server = await Server.start(
     ...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`),
+    ...config,
   );
   const ann = await fixture.person('Ann', {
     reducedMotion: 'reduce',
@@ -66,6 +67,13 @@ browserTest(
     await page.getByText('tern-14b').first().waitFor();
     await button(ann, 'Agree and continue').waitFor();
     assert.equal(await ann.field.count(), 0, 'a question can be written before the consent');
+    await page.getByText('the first word of the names').waitFor();
+    await button(ann, 'Agree and continue').click({ trial: true });
+    assert.equal(
+      await page.getByText('harmful content').count(),
+      0,
+      'the consent names a check that is not configured',
+    );
     await looks(fixture, ann, 'consent');
     await button(ann, 'Agree and continue').click();
     await ann.field.waitFor();
@@ -353,4 +361,18 @@ browserTest('an answer has quotes, nested lists and folded reasoning', async (fi
   await fixture.screenshot(ann, 'reasoning');
   await ann.log.getByText('Reasoning').click();
   await ann.sees('Hmm');
+});
+
+browserTest('the consent names the service that checks questions', async (fixture) => {
+  const { ann } = await withModel(
+    fixture,
+    {},
+    'tenants.demo.review.webhook.url=http://127.0.0.1:9/review',
+    'tenants.demo.review.webhook.insecure_http=true',
+    'tenants.demo.review.webhook.insecure_private_addresses=true',
+    'tenants.demo.review.webhook.secret=whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw',
+    'tenants.demo.processors.review_webhook.name=Lookout',
+  );
+  await opensTalk(ann);
+  await ann.page.getByText('Questions and answers are also sent to Lookout').waitFor();
 });

@@ -141,7 +141,7 @@ var anyAssistant = declare("Assistant", "Answers your questions, with your conse
 	key{"QUESTION", Field{"question", "Your question"}},
 	key{"TALK", Field{"talk", "Your chat history with the assistant, including messages you forward to it"}},
 	key{"MESSAGES", Field{"messages", "Messages that you or others allow the assistant to read, with timestamps and the chat name"}},
-	key{"NAMES", Field{"names", "First names of the people who sent or are mentioned in those messages"}},
+	key{"NAMES", Field{"names", "The first word of the name of each person who sent or is mentioned in those messages"}},
 	key{"TAGS", Field{"tags", "Your interests, if you allow it"}},
 	key{"AREA", Field{"area", "Your area, if you allow it"}},
 	key{"RECOMMENDATIONS", Field{"recommendations", "Your recommendations, if you allow it"}},

@@ -10,6 +10,7 @@ import { randomId } from '../../api/session.ts';
 import { t } from '../../i18n/index.ts';
 import { assistants, catalog, purpose } from '../../store/assistants.ts';
 import { confirmTransfer } from '../../components/loaders/cross-border.ts';
+import { useReviewers } from './reviewers.ts';
 import { strings } from './strings.ts';
 
 /** askConsent opens the consent form, and calls `then` if the user agrees. */
@@ -35,6 +36,7 @@ export const modelLocation = (a: AssistantItem) =>
 /** Consent lists every assistant, because one consent covers them all. */
 export function Consent({ done, cancel }: { done?: () => void; cancel?: () => void }) {
   const [busy, refused] = [useSignal(false), useSignal('')];
+  const reviewers = useReviewers();
   const agree = async () => {
     busy.value = true;
     try {
@@ -76,7 +78,7 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         <li>
           <Icon name="eye" />
           <span>
-            {strings.reviewed} {strings.recorded(catalog.value?.record_days ?? 0)}
+            {reviewers && strings.reviewed(reviewers)} {strings.recorded(catalog.value?.record_days ?? 0)}
           </span>
         </li>
       </ul>
@@ -96,7 +98,7 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         )}
         <button
           class="button main"
-          disabled={busy.value || !connected.value || !assistants().length}
+          disabled={busy.value || !connected.value || !assistants().length || reviewers === undefined}
           onClick={() => void agree()}
         >
           {strings.agree}

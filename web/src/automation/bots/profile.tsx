@@ -2,7 +2,7 @@
 
 import type { Quote } from '@kith/sdk/types';
 import { call } from '../../api/socket.ts';
-import { quoteText } from '../../messaging/catchup/quotes.ts';
+import { quoteText, toMessage } from '../../messaging/catchup/quotes.ts';
 import { usePages } from '../../store/pagination.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
 import { may } from '../../store/permissions.ts';
@@ -86,8 +86,8 @@ function DisclosedMessages({ conversation_id, bot_id }: { conversation_id: numbe
       <div class="scroll">
         <ul class="rows">
           {items.value?.map((quote) => (
-            <li key={quote.seq}>
-              <a href={toChat(conversation_id, quote.seq)} onClick={closeSheet}>
+            <li key={`${quote.conversation_id}/${quote.seq}`}>
+              <a href={toMessage(quote)} onClick={closeSheet}>
                 <span class="grow truncate" dir="auto">
                   {quoteText(quote)}
                 </span>

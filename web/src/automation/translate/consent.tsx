@@ -13,6 +13,7 @@ import { lastError } from '../../store/outbox.ts';
 import { language, t } from '../../i18n/index.ts';
 import { requested, targetLanguage } from '../../components/loaders/translate.ts';
 import { fetchOffer, chooseLanguage, offer, setRequested } from './requests.ts';
+import { useReviewers } from '../assistant/reviewers.ts';
 import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';
 import { serverUrl } from '../../api/platform.ts';
@@ -70,6 +71,7 @@ function ConsentSheet({
 }) {
   const chosen = useSignal(likely(languages));
   const wrong = useSignal('');
+  const reviewers = useReviewers();
   const words = languages.length ? strings.text : strings.voice;
   const agree = async () => {
     try {
@@ -106,7 +108,9 @@ function ConsentSheet({
             </li>
           </ul>
         </div>
-        <p class="small soft">{words.mind}</p>
+        <p class="small soft">
+          {words.mind} {languages.length > 0 && reviewers && strings.reviewed(reviewers)}
+        </p>
         <p class="small processor-links">
           {who.privacy && (
             <a href={who.privacy} target="_blank" rel="noreferrer">
@@ -142,7 +146,11 @@ function ConsentSheet({
           <button class="button" onClick={closeSheet}>
             {given ? t.cancel : strings.no}
           </button>
-          <button class={given ? 'button main' : 'button'} onClick={() => void agree()}>
+          <button
+            class={given ? 'button main' : 'button'}
+            disabled={!given && reviewers === undefined}
+            onClick={() => void agree()}
+          >
             {given ? t.translate : strings.yes}
           </button>
         </footer>

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import { randomId } from '../../api/session.ts';
-import type { AlbumItemView, Readers } from '@kith/sdk/types';
+import type { AlbumItemView, PostItem, Readers } from '@kith/sdk/types';
 import { inspectFile } from '../../messaging/files/inspect.ts';
 import { asItem, enqueueWithFiles } from '../../messaging/files/send.ts';
 import type { Slide } from '../../messaging/files/slides.ts';
@@ -38,6 +38,7 @@ function Form({
   conversation,
   page,
   first,
+  note,
   done,
 }: {
   name: string;
@@ -45,6 +46,8 @@ function Form({
   conversation: number;
   page?: string;
   first: AlbumFields;
+  /** Describes an audience that the user cannot choose. */
+  note?: string;
   done: (chosen: AlbumFields) => void;
 }) {
   const chosen = useSignal(first);
@@ -84,6 +87,7 @@ function Form({
         {readers && (
           <Audience conversation={conversation} page={page} readers={readers} set={(next) => set({ readers: next })} />
         )}
+        {note && <p class="small soft">{note}</p>}
         <footer class="form-actions">
           <button class="button main" disabled={!title.trim() || !isValidAudience(readers ?? {})}>
             {action}
@@ -94,7 +98,10 @@ function Form({
   );
 }
 
-export function create(conversation_id: number, { about, title = '' }: { about?: number; title?: string } = {}) {
+/** create opens the form for a new album. The album of a meetup takes the meetup's audience, unless that is public. */
+export function create(conversation_id: number, { meetup, title = '' }: { meetup?: PostItem; title?: string } = {}) {
+  const about = meetup?.seq;
+  const inherits = meetup && meetup.readers?.kind !== 'PUBLIC';
   const page = dialog(conversation_id)?.info?.page_of;
   const done = (chosen: AlbumFields) =>
     void enqueue('Albums.Create', { conversation_id, about, ...chosen }).then(
@@ -107,7 +114,8 @@ export function create(conversation_id: number, { about, title = '' }: { about?:
       action={strings.create}
       conversation={conversation_id}
       page={page}
-      first={{ title, shared: !page, readers: { kind: 'MEMBERS' } }}
+      first={{ title, shared: !page, readers: inherits ? undefined : { kind: 'MEMBERS' } }}
+      note={inherits ? strings.meetupAudience : undefined}
       done={done}
     />
   ));

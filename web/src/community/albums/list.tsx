@@ -8,7 +8,7 @@ import { useFile } from '../../messaging/files/fetch.ts';
 import { useBlur } from '../../messaging/files/common.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { toTribe } from '../../route.ts';
-import { dialog } from '../../store/state.ts';
+import { dialog, me } from '../../store/state.ts';
 import { usePagedQuery } from '../../store/queries.ts';
 import { EmptyState, toPost, type Rights } from '../tribes/common.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
@@ -141,12 +141,14 @@ export function MeetupAlbums({ item, rights = [] }: { item: PostItem; rights?: R
         <AlbumGrid albums={albums} />
       </div>
     );
-  return albums && makes(rights) ? (
+  // Another member's album cannot have the organizer's friends or followers as its audience.
+  const isPersonal = item.readers?.kind === 'FRIENDS' || item.readers?.kind === 'FOLLOWERS';
+  return albums && makes(rights) && (!isPersonal || item.by === me.value) ? (
     <p class="album actions">
       <button
         class="button little"
         aria-haspopup="dialog"
-        onClick={() => void loadActions().then((m) => m.create(conversation_id, { about: seq, title }))}
+        onClick={() => void loadActions().then((m) => m.create(conversation_id, { meetup: item, title }))}
       >
         <Icon name="photo" small />
         {strings.addAlbum}

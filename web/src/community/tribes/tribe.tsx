@@ -322,18 +322,26 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
     void enqueue(method, { conversation_id })
       .then(scheduleSync, () => {})
       .then(renew);
+  // Where approval is required, only a moderator's invitation lets a user join.
+  const [needsApproval, recheck] = useQuery(
+    async () => invited && Boolean((await call('Groups.Get', { conversation_id })).needs_approval),
+    () => false,
+  );
+  useEffect(() => void recheck(), [invitations.value]);
+  const decline = invited && (
+    <button class="button" onClick={perform('Groups.Decline')}>
+      {t.decline}
+    </button>
+  );
   if (tribe.banned || tribe.ends_at) return null;
-  if (invited || join_rule === 'OPEN')
+  if (invited && needsApproval.value === undefined) return <>{decline}</>;
+  if ((invited && !needsApproval.value) || join_rule === 'OPEN')
     return (
       <>
         <button class="button main" disabled={!connected.value} onClick={perform('Groups.Join')}>
           {t.join}
         </button>
-        {invited && (
-          <button class="button" onClick={perform('Groups.Decline')}>
-            {t.decline}
-          </button>
-        )}
+        {decline}
       </>
     );
   if (tribe.requested)
@@ -343,13 +351,16 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
       </button>
     );
   return join_rule === 'BY_REQUEST' ? (
-    <button
-      class="button main"
-      aria-haspopup="dialog"
-      onClick={() => void manage().then((m) => m.askToJoin(tribe, renew))}
-    >
-      {strings.askToJoin}
-    </button>
+    <>
+      <button
+        class="button main"
+        aria-haspopup="dialog"
+        onClick={() => void manage().then((m) => m.askToJoin(tribe, renew))}
+      >
+        {strings.askToJoin}
+      </button>
+      {decline}
+    </>
   ) : null;
 }
 

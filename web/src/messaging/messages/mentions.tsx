@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
-import { botUsername, isBot, moderates, type Dialog } from '../../store/dialog.ts';
+import { botUsername, isAssistant, isBot, moderates, type Dialog } from '../../store/dialog.ts';
 import { perConversation } from '../../store/per-conversation.ts';
 import { dialog, knownPeople, me, nameOf, person, replacePeople, type Person } from '../../store/state.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
@@ -140,7 +140,8 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
   const at = useSignal(0);
   const closed = useSignal(false);
   const begun = hasMentions(d) && !closed.value ? mentionQuery(written.text, caret.value) : undefined;
-  const all = useMembers(conversation, begun?.name);
+  const inThread = conversation !== d.conversation_id; // An assistant answers only in the chat itself.
+  const all = useMembers(conversation, begun?.name).filter((p) => !inThread || !isAssistant(p.user_id));
   const found: (Person | 'all')[] = begun ? matching(all, begun.name) : [];
   // @all comes last, so that pressing Enter does not notify everyone by accident.
   if (begun && 'all'.startsWith(begun.name.toLowerCase()) && mayMentionAll(d)) found.push('all');

@@ -39,7 +39,7 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
           key={seq}
           variant={evidence.context ? 'outlined' : 'reported'}
           title={joinLabels(
-            actorName(author),
+            evidence.author_name ? t.importedName(evidence.author_name) : actorName(author),
             evidence.context ? strings.context : strings.reported,
             evidence.forwarded && t.forwarded,
           )}
@@ -49,6 +49,12 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
             <p class="small evidence-warning">
               <Icon name="warn" small />
               {strings.unverified}
+            </p>
+          )}
+          {evidence.imported && (
+            <p class="small evidence-warning">
+              <Icon name="warn" small />
+              {evidence.imported_by ? strings.importedBy(actorName(evidence.imported_by)) : t.imported}
             </p>
           )}
           <EvidenceContent evidence={evidence} caseId={c.id!} author={author} cover={cover} />

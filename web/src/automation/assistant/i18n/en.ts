@@ -26,10 +26,10 @@ export const en = {
   runsAt: (model: string, provider: string) => `${model}, hosted by ${provider}`,
   policy: 'Privacy policy',
   whatItGets:
-    'The AI model receives your question, your earlier messages with it and anything you share, including senders’ first names.',
+    'The AI model receives your question, your earlier messages with it, whether you’re under 18, and anything you share or reply to. Messages include their time, the chat’s name, and the first word of the names of senders and mentioned people.',
   neverGets:
     'Apart from your question, it never receives protected or disappearing messages, profiles, or messages from people who opted out.',
-  reviewed: 'Questions and answers are checked for harmful content, possibly by a third party.',
+  reviewed: (names: string) => `Questions and answers are also sent to ${names} to be checked for harmful content.`,
   recorded: (n: number) =>
     `The time of each question and the types of data used are kept for ${days(n)}. The text is only included if you opt in.`,
   mayErr: 'AI answers can be wrong.',

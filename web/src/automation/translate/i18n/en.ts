@@ -3,7 +3,7 @@ export const en = {
     title: 'Translate messages',
     description:
       'Messages you translate are sent to a translation service. If you translate a whole chat, each message you view is sent.',
-    mind: 'Any names in the text are sent too. Translations are visible only to you and may be inaccurate. Another service may check them for harmful content. You can turn this off in Settings.',
+    mind: 'Any names in the text are sent too. Translations are visible only to you and may be inaccurate. You can turn this off in Settings.',
     working: 'Translating',
     empty: 'Nothing to translate.',
   },
@@ -15,6 +15,8 @@ export const en = {
     working: 'Transcribing',
     empty: 'No speech detected.',
   },
+  reviewed: (names: string) =>
+    `Translations by an AI model are also sent to ${names} to be checked for harmful content.`,
   local: 'On this server',
   elsewhere: 'External service',
   never: 'Not shared: your identity, the sender or the chat',

@@ -4,7 +4,7 @@ export const zh: Strings = {
   text: {
     title: '翻译消息',
     description: '所选消息将发送给翻译服务。翻译整个聊天时，你浏览的消息都会被发送。',
-    mind: '文本中的姓名会一并发送。译文仅自己可见，可能不准确，并可能由其他服务进行内容审核。可在设置中关闭。',
+    mind: '文本中的姓名会一并发送。译文仅自己可见，可能不准确。可在设置中关闭。',
     working: '正在翻译',
     empty: '没有需要翻译的内容。',
   },
@@ -15,6 +15,7 @@ export const zh: Strings = {
     working: '正在转写',
     empty: '未识别到语音。',
   },
+  reviewed: (names) => `AI 模型生成的译文还会发送给 ${names} 进行内容审核。`,
   local: '在本服务器上',
   elsewhere: '外部服务',
   never: '不含你的身份、发送者及所在聊天',

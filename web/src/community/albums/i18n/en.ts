@@ -13,6 +13,7 @@ export const en = {
   title: 'Title',
   shared: 'Shared album',
   sharedDescription: 'Members who can see it can add photos. Once they do, you can’t widen its audience.',
+  meetupAudience: 'Visible only to people who can see the event.',
   create: 'Create',
   settings: 'Edit album',
   items: plural('en', { one: '# photo', other: '# photos' }),

@@ -12,6 +12,7 @@ export const zh: Strings = {
   title: '标题',
   shared: '共享相册',
   sharedDescription: '可查看的成员均可添加照片。有人添加后，无法再扩大可见范围',
+  meetupAudience: '仅对可查看该活动的人可见。',
   create: '创建',
   settings: '编辑相册',
   items: plural('zh', { other: '# 张照片' }),

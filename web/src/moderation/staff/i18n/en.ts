@@ -42,6 +42,7 @@ export const en = {
   history: 'History',
   reported: 'Reported',
   context: 'Earlier message',
+  importedBy: (name: string) => `Imported by ${name}, who could have changed the text`,
   unverified: 'Unverified: supplied by the reporter',
   reveal: 'Show attachments',
   revealHint: 'May be disturbing',

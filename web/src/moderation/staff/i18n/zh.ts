@@ -41,6 +41,7 @@ export const zh: Strings = {
   history: '处理记录',
   reported: '被举报内容',
   context: '先前的消息',
+  importedBy: (name) => `由 ${name} 导入，文本可能在导入时被改动`,
   unverified: '未经验证：由举报人提供',
   reveal: '显示附件',
   revealHint: '可能引起不适',
