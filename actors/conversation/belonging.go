@@ -36,6 +36,15 @@ func ThreadsOf(v *entity.View, before uint64) iter.Seq2[uint64, uint64] {
 	}
 }
 
+// RequireChatMember is like RequireMember, but in a thread it accepts the users who can read it now. Their member
+// number is 0 until they write.
+func RequireChatMember(v entity.Viewer) (*pb.Member, error) {
+	if me := participant(v, v.Caller()); IsThread(v) && isCurrent(me) {
+		return me, nil
+	}
+	return RequireMember(v)
+}
+
 // TribeOf returns the ID of the tribe or page whose moderators are responsible for the conversation, or 0. In the
 // thread of a group, it asks the group, and returns 0 unless the caller can read the thread.
 func TribeOf(v entity.Viewer) uint64 {

@@ -114,8 +114,8 @@ var AssistantsAudit = Method[AuditUsageRequest, ListUsageResponse]{MethodInfo{Na
 // anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
 var PollsCreate = Method[CreatePollRequest, CreatePollResponse]{MethodInfo{Name: "Polls.Create"}}
 
-// PollsVote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
-// REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
+// PollsVote casts, changes or retracts the caller's vote, and emits PollVoted. Voting requires the
+// REACT right. It fails with `poll_closed` after the poll closes, and with
 // `quiz_already_answered` if it would change a quiz answer.
 var PollsVote = Method[PollVoteRequest, PollVoteResponse]{MethodInfo{Name: "Polls.Vote"}}
 

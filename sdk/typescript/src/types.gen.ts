@@ -131,8 +131,8 @@ export interface Methods {
    */
   'Polls.Create': [CreatePollRequest, CreatePollResponse];
   /**
-   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
-   * REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
+   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Voting requires the
+   * REACT right. It fails with `poll_closed` after the poll closes, and with
    * `quiz_already_answered` if it would change a quiz answer.
    */
   'Polls.Vote': [PollVoteRequest, PollVoteResponse];

@@ -212,7 +212,7 @@ func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) 
 
 // hasComments reports whether any post with a seq less than below has ever had a comment.
 func hasComments(v *entity.View, below uint64) bool {
-	for range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
+	for range conversation.ThreadsOf(v, below) {
 		return true
 	}
 	return false
@@ -226,16 +226,15 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 	threads := 0
 	effort := uint32(0)
 	prefetchThreads(v, scope, req, below)
-	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
+	for root, thread := range conversation.ThreadsOf(v, below) {
 		looked++
 		if looked > defaultScanned || threads == maxThreads || effort >= maxEffort {
-			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
+			resp.Partial = resp.Partial || effort >= maxEffort || root >= v.FirstSince(req.Since)
 			break
 		}
-		if !scope.Allows(key.Seq) {
+		if !scope.Allows(root) || req.ForAll && !allReadThread(v, root) {
 			continue
 		}
-		thread := v.ThreadNumber(v.Self().ID, key.Seq)
 		read := readThread(v, req, thread)
 		threads = threads + 1
 		effort = effort + read.GetCost()
@@ -244,7 +243,7 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		for _, p := range slices.Backward(read.GetPassages()) {
 			p = p.CloneVT()
 			p.Thread = thread
-			p.Post = key.Seq
+			p.Post = root
 			resp.Passages = append(resp.Passages, p)
 		}
 	}
@@ -256,13 +255,18 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 	}
 }
 
+// allReadThread reports whether everyone who will see an answer can read the thread of root. A public group's visitors
+// can read no thread.
+func allReadThread(v *entity.View, root uint64) bool {
+	return root >= max(conversation.Of(v).LatestFrom, conversation.Of(v).PublicFrom) && !conversation.IsPublic(v)
+}
+
 // prefetchThreads prefetches the asks of readComments.
 func prefetchThreads(v *entity.View, scope entity.ReadScope, req *pb.ReadPassagesRequest, below uint64) {
 	var visible []uint64
-	posts := conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below})
-	entity.Prefetch2(v, posts, defaultScanned, func(key pb.CommentedPostKey, _ *pb.CommentedPost) {
-		if scope.Allows(key.Seq) {
-			visible = append(visible, key.Seq)
+	entity.Prefetch2(v, conversation.ThreadsOf(v, below), defaultScanned, func(root, _ uint64) {
+		if scope.Allows(root) {
+			visible = append(visible, root)
 		}
 	})
 	slices.Sort(visible)

@@ -99,7 +99,7 @@ func requireText(field, text string, maxChars int) error {
 }
 
 func readInvoice(v *entity.View, req *pb.ReadInvoiceRequest) (*pb.Invoice, error) {
-	if _, err := conversation.RequireMember(v); err != nil {
+	if _, err := conversation.RequireChatMember(v); err != nil {
 		return nil, err
 	}
 	_, sent, err := conversation.Message(v, req.Seq)

@@ -17,12 +17,28 @@ var openings = entity.TableBy[pb.OpenedOnceKey]()
 // beginOnce initializes the row of a new view-once image. The recipients are the current members, except bots.
 func beginOnce(tx *entity.Tx, seq uint64, row *pb.MessageFiles) error {
 	info := conversation.Of(tx)
-	if info.Large || conversation.HidesMembers(tx) {
+	people := int(info.Members) - len(info.Bots)
+	allowed := !info.Large && !conversation.HidesMembers(tx) && !conversation.IsThread(tx)
+	if conversation.IsGroupThread(tx) {
+		var group *pb.GetGroupResponse
+		var access *pb.PostAccessResponse
+		entity.Together(tx,
+			func() { group = groupOf(tx) },
+			func() { access = conversation.ParentPostAccess(tx, tx.Caller().User) })
+		people = int(group.GetMembers()) - len(access.GetBots())
+		allowed = group != nil && !group.Large
+	}
+	if !allowed {
 		return errViewOnceNotAllowed
 	}
-	row.Unopened = uint32(max(0, int(info.Members)-1-len(info.Bots)))
+	row.Unopened = uint32(max(0, people-1))
 	closeAt(tx, seq, row, tx.Now().Add(viewOnceTTL.Of(tx)))
 	return nil
+}
+
+// groupOf returns the group of a thread as the caller sees it, or nil.
+func groupOf(v entity.Viewer) *pb.GetGroupResponse {
+	return entity.AskOptional[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: conversation.ChatOf(v)})
 }
 
 func closeAt(tx *entity.Tx, seq uint64, row *pb.MessageFiles, when time.Time) {
@@ -45,6 +61,11 @@ func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) 
 	owner, id := parseRef(tx, row.Refs[0])
 	if _, err := entity.Ask[*pb.LocateFileResponse](tx, &pb.FindFileRequest{Owner: owner, Id: id}); err != nil {
 		return nil, err // Do not use up the single view on an image that is still quarantined.
+	}
+	if conversation.IsThread(tx) {
+		if me, err = conversation.AddParticipant(tx, me.UserId); err != nil {
+			return nil, err
+		}
 	}
 	openings.Put(tx, pb.OpenedOnceKey{Seq: req.Seq, Member: me.Number}, &pb.OpenedOnce{At: tx.Now().UnixMilli(), Device: tx.Caller().Device})
 	row.Unopened -= min(1, row.Unopened)
@@ -80,7 +101,7 @@ func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 		return nil, conversation.ErrRevoked.With(seq)
 	case row.GetUntil() == 0:
 		return nil, errNotViewOnce.With(seq)
-	case event.By == me.UserId || me.Since >= seq:
+	case event.By == me.UserId || me.Since >= seq || conversation.IsThread(v) && groupOf(v).GetMe().GetJoinedAt() > event.At:
 		return nil, errNotViewOnceRecipient
 	case row.Closed || openings.Has(v, pb.OpenedOnceKey{Seq: seq, Member: me.Number}):
 		return nil, errViewOnceExpired

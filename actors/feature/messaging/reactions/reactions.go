@@ -49,8 +49,8 @@ const (
 
 func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	me, err := conversation.Require(tx, pb.Right_REACT)
-	if err != nil && len(req.Emoji) == 0 && !conversation.IsThread(tx) { // Removing reactions requires no right.
-		me, err = conversation.RequireMember(tx)
+	if err != nil && len(req.Emoji) == 0 && entity.Public(err).Code == entity.Denied { // Removing reactions requires no right.
+		me, err = conversation.RequireChatMember(tx)
 	}
 	if err != nil {
 		return nil, err

@@ -120,7 +120,7 @@ public final class Api {
       return new Method<>("Polls.Create", CreatePollRequest.getDefaultInstance(), CreatePollResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Polls.Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with `quiz_already_answered` if it would change a quiz answer. */
+    /** Polls.Vote casts, changes or retracts the caller's vote, and emits PollVoted. Voting requires the REACT right. It fails with `poll_closed` after the poll closes, and with `quiz_already_answered` if it would change a quiz answer. */
     public static Method<PollVoteRequest, PollVoteResponse> vote() {
       return new Method<>("Polls.Vote", PollVoteRequest.getDefaultInstance(), PollVoteResponse.getDefaultInstance(), 0, 2, 1);
     }
