@@ -10,7 +10,7 @@ import { randomId } from '../../api/session.ts';
 import { t } from '../../i18n/index.ts';
 import { assistants, catalog, purpose } from '../../store/assistants.ts';
 import { confirmTransfer } from '../../components/loaders/cross-border.ts';
-import { useReviewers } from './reviewers.ts';
+import { useReviewers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';
 
 /** askConsent opens the consent form, and calls `then` if the user agrees. */

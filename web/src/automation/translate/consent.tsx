@@ -13,7 +13,7 @@ import { lastError } from '../../store/outbox.ts';
 import { language, t } from '../../i18n/index.ts';
 import { requested, targetLanguage } from '../../components/loaders/translate.ts';
 import { fetchOffer, chooseLanguage, offer, setRequested } from './requests.ts';
-import { useReviewers } from '../assistant/reviewers.ts';
+import { useReviewers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';
 import { serverUrl } from '../../api/platform.ts';

@@ -1,8 +1,8 @@
 // Finds the services that check what an AI model reads and writes, so that a consent can name them.
 
-import { httpCall } from '../../api/http.ts';
-import { language } from '../../i18n/index.ts';
-import { useQuery } from '../../store/queries.ts';
+import { httpCall } from '../api/http.ts';
+import { language } from '../i18n/index.ts';
+import { useQuery } from './queries.ts';
 
 /** These are the IDs of the reviewers in the server's register of processors. */
 const reviewerIds = ['review_moderation', 'review_webhook'];
