@@ -34,6 +34,7 @@ func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 		c.seqs[i], err = t.announce(ctx, c, l)
 	case len(l.Options) > 0:
 		poll := &pb.CreatePollRequest{ConversationId: c.id, RequestId: rand.Text(), Question: l.Text, Multiple: l.severalVotes(), Readers: l.readers()}
+		poll.LastSeenSeq = math.MaxUint64
 		for _, o := range l.Options {
 			poll.Options = append(poll.Options, o.Text)
 		}

@@ -50,12 +50,12 @@ func (c *Client) Chats() Observable[[]Chat] {
 	}}
 }
 
-// UnreadCount returns the number of unread messages, excluding muted, archived and hidden chats and message requests.
+// UnreadCount returns the number of unread messages, including message requests, but not muted, archived and hidden chats.
 func (c *Client) UnreadCount() Observable[int] {
 	return Observable[int]{c, c.ctx, &c.chatsChanged, func() (n int) {
 		now := c.opts.Now().UnixMilli()
 		for _, ch := range c.chats {
-			if s := ch.dialog.Settings; s.GetMutedUntil() <= now && !s.GetArchived() && !s.GetHidden() && !isRequest(ch.dialog) {
+			if s := ch.dialog.Settings; s.GetMutedUntil() <= now && !s.GetArchived() && !s.GetHidden() {
 				n += int(ch.dialog.GetState().GetUnread())
 			}
 		}
@@ -200,16 +200,16 @@ func (ch *chat) applyLive(e Event, me string) bool {
 	}
 	state := ch.editState()
 	state.Head = e.Seq
+	if _, sent := e.Body.(*api.MessageSent); sent && e.By == me && state.Unread == 0 {
+		state.Read = e.Seq // If the message marks others as read, the server sends ReadMoved instead.
+	}
 	m := messageOf(e)
 	if m == nil {
-		return e.By != me // Sending an invisible message moves the read marker.
+		return true
 	}
 	state.Last = m.event()
 	state.Deleted = false
 	if e.By == me {
-		state.Read = e.Seq
-		state.Unread = 0
-		state.Mentions = 0
 		return ch.dialog.GetInfo().GetSlowModeSeconds() == 0 && !state.RequestPending
 	}
 	state.Unread = min(state.Unread+1, maxUnread)
@@ -218,14 +218,19 @@ func (ch *chat) applyLive(e Event, me string) bool {
 }
 
 // applyUnsentRead shows the effect of a read marker that the server does not have yet.
-func (ch *chat) applyUnsentRead() {
+func (ch *chat) applyUnsentRead(me string) {
 	if ch.unsentRead <= ch.dialog.GetState().GetRead() {
 		return
 	}
 	state := ch.editState()
 	state.Read = ch.unsentRead
 	if state.Read >= ch.floor {
-		state.Unread = uint32(len(ch.after(state.Read)))
+		state.Unread = 0
+		for _, m := range ch.after(state.Read) {
+			if m.Sender != me {
+				state.Unread++
+			}
+		}
 		state.Mentions = min(state.Mentions, state.Unread)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith.example/sdk/go/api"
 )
@@ -136,7 +137,7 @@ func (q *queued) echoIn(log *messageLog, me string) uint64 {
 }
 
 func (c *Client) enqueue(method api.MethodInfo, req proto.Message, file *upload) (string, error) {
-	req, id := withRequestID(req)
+	req, id := withRequestID(c.withLastSeen(req))
 	if id == "" {
 		return "", newError(CodeInvalid, "%s has no request_id, so it cannot be queued; use Call", method.Name)
 	}
@@ -165,6 +166,32 @@ func (c *Client) enqueue(method api.MethodInfo, req proto.Message, file *upload)
 		return "", err
 	}
 	return id, nil
+}
+
+// withLastSeen adds the user's read position to a new message. It leaves a request unchanged if the app has set the
+// position or the request ID, because the server rejects a repeated ID with another request.
+func (c *Client) withLastSeen(req proto.Message) proto.Message {
+	send, ok := req.(interface {
+		GetLastSeenSeq() uint64
+		GetRequestId() string
+	})
+	if !ok || send.GetLastSeenSeq() != 0 || send.GetRequestId() != "" {
+		return req
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var seq uint64
+	if ch := c.chats[chatOf(req)]; ch != nil {
+		seq = ch.dialog.GetState().GetRead()
+	} else if t := c.threads[chatOf(req)]; t != nil {
+		seq = t.read
+	}
+	if seq == 0 {
+		return req
+	}
+	m := proto.Clone(req).ProtoReflect()
+	m.Set(m.Descriptor().Fields().ByName("last_seen_seq"), protoreflect.ValueOfUint64(seq))
+	return m.Interface()
 }
 
 // nextOrder returns a position at the end of the outbox. c.mu must be held.

@@ -180,6 +180,13 @@ func (c *Client) finish(id string, seq uint64, err error) {
 		c.invalidateThreads(chatOf(q.request))
 		return
 	}
+	if req, ok := q.request.(*api.SendRequest); ok && req.Reply != nil && isTargetDeleted(err) {
+		req = proto.CloneOf(req)
+		req.Reply = nil // Send the reply without its quote.
+		q.request = req
+		c.setItem(id, q)
+		return
+	}
 	if err != nil {
 		q.Error = toError(err)
 		c.setItem(id, q)
@@ -200,4 +207,9 @@ func (c *Client) finish(id string, seq uint64, err error) {
 	if ch := c.chats[chatID]; ch != nil && c.views[chatID] == nil && ch.dialog.GetInfo().GetLarge() {
 		c.needSync.fire() // No event will arrive.
 	}
+}
+
+// isTargetDeleted reports whether a command failed because the message that it refers to was deleted or has expired.
+func isTargetDeleted(err error) bool {
+	return err != nil && slices.Contains([]string{"message_revoked", "message_not_found"}, toError(err).Reason)
 }

@@ -186,7 +186,7 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 		ch.messages = nil
 		ch.floor = 0
 	}
-	ch.applyUnsentRead()
+	ch.applyUnsentRead(c.owner.User)
 	c.chatChanged(id)
 }
 

@@ -86,7 +86,7 @@ func (t *Timeline) MarkRead() {
 	}
 	if state := ch.dialog.GetState(); state.GetUnread() > 0 && ch.through > state.Read {
 		ch.unsentRead = ch.through
-		ch.applyUnsentRead()
+		ch.applyUnsentRead(c.owner.User)
 		c.chatChanged(t.chatID)
 		c.needSync.fire()
 		c.startFlush()

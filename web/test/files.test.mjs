@@ -466,6 +466,23 @@ browserTest(
   },
 );
 
+browserTest('files: photos and texts that were queued offline arrive in order', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  await attaches(ann, await sampleImage('dawn', 300, 200)); // Loads the code that sends files.
+  await ann.goesOffline();
+  await sends(ann, 'one');
+  await ann.writes('two');
+  await attaches(ann, await sampleImage('dusk', 300, 200));
+  await sends(ann, 'three');
+  await ann.writes('four');
+  await ann.sees('four');
+  ann.link.restore();
+  const texts = async () =>
+    (await history(bob, talk)).map(({ body: { content } }) => content.text?.text ?? content.image.caption);
+  await until(4, async () => (await texts()).length);
+  assert.deepEqual(await texts(), ['one', 'two', 'three', 'four']);
+});
+
 browserTest('files: who is removed from a group cannot fetch them', async (fixture) => {
   const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.person('Bob')];
   const conversation_id = await fixture.group('Paddle', ann, bob);

@@ -161,6 +161,29 @@ browserTest('an open tab plays a sound and shows a notification without a push s
   await until('/art/kith.svg', icon);
 });
 
+browserTest('a message request is announced once, without its text', async (fixture) => {
+  const ann = await fixture.person('Ann', { permissions: ['notifications'] });
+  const [bob, cat] = [await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
+  await ann.context.addInitScript(observeAlerts);
+  const talk = await fixture.direct(ann, cat);
+  await ann.page.reload();
+  await ann.row('Cat').waitFor();
+  await cat.says(talk, 'Hello');
+  await until(1, () => ann.page.evaluate(() => sounds));
+  await ann.page.getByRole('complementary').getByRole('button', { name: 'Turn on' }).click();
+  await ann.page.evaluate(() => {
+    document.hasFocus = () => false;
+  });
+  const shownNow = () => ann.page.evaluate(() => [...shown].map((n) => `${n.title}: ${n.body}`));
+  const { conversation_id } = await bob.call('Directs.Open', { user_id: ann.id });
+  await bob.says(conversation_id, 'Hello, stranger');
+  await until(['Bob: New message'], shownNow);
+  await ann.page.evaluate(() => shown.clear());
+  await bob.says(conversation_id, 'Hello again');
+  await cat.says(talk, 'Lunch?');
+  await until(['Cat: Lunch?'], shownNow);
+});
+
 /** observeAlerts runs in a page. It removes Web Push, counts the sounds, and tracks the open notifications. */
 function observeAlerts() {
   delete globalThis.PushManager;

@@ -176,3 +176,44 @@ browserTest('reading: another screen keeps a selection, and the position in a tr
   await tabs.getByRole('link', { name: /^Tribes/ }).click();
   await until(500, position);
 });
+
+browserTest('a message that was queued offline leaves later messages unread', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const club = await fixture.group('Club', bob, ann);
+  await fixture.group('Work', bob, ann);
+  await ann.opens('Work');
+  await ann.opens('Club');
+  await ann.goesOffline();
+  await ann.writes('On my way');
+  await ann.opens('Work');
+  const seq = await bob.says(club, 'Change of plan');
+  await bob.says(club, 'Come at six');
+  ann.link.restore();
+  await until(ann.id, async () => (await ann.dialog(club)).state.last.by);
+  await ann.row(/Club.*2 unread/).waitFor();
+  assert.deepEqual(await bob.call('Receipts.Readers', { conversation_id: club, seq }), {});
+});
+
+browserTest('a group message is marked as read when a member reads it, not when one writes', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const club = await fixture.group('Club', ann, bob);
+  await ann.opens('Club');
+  await ann.writes('Anyone?');
+  await ann.log.getByText('sent', { exact: true }).waitFor();
+  const seq = await bob.says(club, 'Scheduled yesterday');
+  await ann.sees('Scheduled yesterday');
+  assert.equal(await ann.log.getByText('read', { exact: true }).count(), 0);
+  await bob.call('Receipts.MarkRead', { conversation_id: club, seq });
+  await ann.log.getByText('read', { exact: true }).waitFor();
+});
+
+browserTest('the badge of a thread goes when its first message is deleted for the user', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const club = await fixture.group('Club', bob, ann);
+  const seq = await ann.says(club, 'Where shall we eat?');
+  const { thread } = await bob.call('Threads.Open', { conversation_id: club, seq });
+  await bob.says(thread.thread_id, 'By the pier');
+  await until('(1) Kith', () => ann.page.title());
+  await ann.call('Messages.Delete', { conversation_id: club, seqs: [seq] });
+  await until('Kith', () => ann.page.title());
+});

@@ -27,6 +27,7 @@ type arguments struct {
 	Chat                                      chatID
 	As, User, Tenant, Device, Text, Name, How string
 	Count, From, Members, Hours, Groups, Kbps int
+	Seq                                       uint64
 	Seconds, Slack                            float64
 	Request, Want, Error                      object
 
@@ -164,7 +165,7 @@ func (r *run) send(a arguments) (object, error) {
 	result := object{}
 	for i, text := range a.series() {
 		r.countSent(text)
-		sent, err := r.call(r.ctx, "send", object{"chat": a.Chat, "text": text})
+		sent, err := r.call(r.ctx, "send", object{"chat": a.Chat, "text": text, "seq": a.Seq})
 		if err != nil {
 			return result, err
 		}

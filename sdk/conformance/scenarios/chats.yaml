@@ -10,7 +10,7 @@ requirements:
   C9: Errors are typed, and have the server's code, reason and params.
   C10: registerPush registers the device's push token.
   C11: The app can observe events.
-  C12: Message requests are marked, and are not counted as unread. The app can accept or decline them.
+  C12: Message requests are marked, and count as unread. The app can accept or decline them.
   C13: Encrypted chats are marked. Without encryption, sending there fails with encryption_required, and no plaintext leaves the device.
 
 scenarios:
@@ -152,12 +152,12 @@ scenarios:
       - start
       - server: {user: $cat, method: Directs.Open, request: {user_id: $ann}, as: spam}
       - post: {user: $cat, chat: $spam.conversation_id, text: unwanted}
-      - expect: {requests: [$spam.conversation_id], unread_count: 0}
+      - expect: {requests: [$spam.conversation_id], unread_count: 1}
       - decline: {chat: $spam.conversation_id}
       - expect: {requests: [], chats: [{title: Club}]}
       - server: {method: Directs.Open, request: {user_id: $ann}, as: direct}
       - post: {chat: $direct.conversation_id, text: hello}
-      - expect: {requests: [$direct.conversation_id], unread_count: 0}
+      - expect: {requests: [$direct.conversation_id], unread_count: 1}
       - accept: {chat: $direct.conversation_id}
       - expect: {requests: [], unread_count: 1, chats: {includes: {last_text: hello}}}
       - synced

@@ -12,6 +12,10 @@ requirements:
   O9: Two messages with equal texts show as two.
   O10: The outbox accepts any command, and flush waits until no item is pending.
   O11: An acknowledged message stays in an open timeline until the timeline has the server's copy.
+  O12: >-
+    A message carries the read marker from when it was queued, as last_seen_seq. Sending marks nothing else as read, and
+    another user's message is no read receipt.
+  O13: A reply to a message that was deleted meanwhile is sent without its quote.
 
 scenarios:
   - name: offline
@@ -227,3 +231,52 @@ scenarios:
       - start
       - expect_traffic: {Groups.Change: {at_least: 2}}
       - expect: {chats: [{title: By Bob}], outbox: []}
+
+  - name: send-keeps-unread
+    checks: [O12]
+    steps:
+      - start
+      - post: {text: seen, as: seen}
+      - expect: {messages: [seen]}
+      - offline
+      - mark_read
+      - send: {text: on my way}
+      - post: {text: unseen, count: 2}
+      - repair
+      - expect: {unread_count: 2, outbox: []}
+      - expect_server: {user: $ann, method: Dialogs.List, want: {dialogs: [{state: {unread: 2, read: $seen.seq}}]}}
+      - send: {text: online}
+      - synced
+      - expect: {unread_count: 2}
+      - mark_read
+      - expect: {unread_count: 0}
+      - synced
+
+  - name: reply-is-no-receipt
+    checks: [O12]
+    steps:
+      - start
+      - server: {method: Directs.Open, request: {user_id: $ann}}
+      - open_direct: {user: $bob, as: direct}
+      - watch: {chat: $direct.chat}
+      - post: {user: $ann, chat: $direct.chat, text: one, as: one}
+      - server: {method: Receipts.MarkRead, request: {conversation_id: $direct.chat, seq: $one.seq}}
+      - post: {user: $ann, chat: $direct.chat, text: two, as: two}
+      - expect: {chat: $direct.chat, receipts: {one: read, two: sent}}
+      - post: {chat: $direct.chat, text: scheduled}
+      - expect: {chat: $direct.chat, messages: [one, two, scheduled], receipts: {two: sent}}
+      - post: {chat: $direct.chat, text: answer, request: {last_seen_seq: $two.seq}}
+      - expect: {chat: $direct.chat, receipts: {two: read}}
+
+  - name: reply-to-deleted
+    checks: [O13]
+    steps:
+      - post: {text: question, as: question}
+      - start
+      - offline
+      - send: {text: answer, seq: $question.seq}
+      - send: {text: after}
+      - server: {method: Messages.Revoke, request: {conversation_id: $chat, seq: $question.seq}}
+      - repair
+      - expect: {messages: [answer, after], outbox: []}
+      - synced

@@ -69,6 +69,12 @@ scenarios:
       - mark_read: {chat: $thread.chat}
       - expect: {threads: [{replies: 3, unread: 0}]}
       - expect_server: {user: $ann, method: Threads.List, request: {conversation_id: $chat}, want: {threads: [{read: {at_least: 4}}]}}
+      - post: {chat: $thread.chat, text: four, as: four}
+      - expect: {threads: [{replies: 4, unread: 1}]}
+      - send: {chat: $thread.chat, text: without reading}
+      - expect: {threads: [{replies: 5, unread: 1}]}
+      - server: {user: $ann, method: Threads.MarkRead, request: {conversation_id: $chat, seq: $root.seq, through: $four.seq}} # On another device.
+      - expect: {threads: [{replies: 5, unread: 0}]}
 
   - name: deleted-root
     checks: [H3, H4]

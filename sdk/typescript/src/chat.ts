@@ -62,4 +62,4 @@ export function listChats(core: Core, { ids }: SentMessages): Chat[] {
 
 /** countUnread returns the number for an app's badge. */
 export const countUnread = (chats: readonly Chat[]): number =>
-  chats.reduce((sum, chat) => sum + (chat.muted || chat.archived || chat.isRequest ? 0 : chat.unread), 0);
+  chats.reduce((sum, chat) => sum + (chat.muted || chat.archived ? 0 : chat.unread), 0);

@@ -228,6 +228,34 @@ test('a pending reaction merges with another spelling of its emoji', async () =>
   expect(timeline.messages.value[0]!.reactions).toMatchObject([{ count: 2, mine: true }]);
 });
 
+test('a queued edit or deletion shows at once, and until its event arrives', async () => {
+  const { kith, push, reply, texts } = await open();
+  await push(message(6, 'tpyo', 'ann'));
+  await push(message(7, 'oops', 'ann'));
+  await kith.edit(1, 6, 'typo');
+  const deletion = await kith.delete(1, 7);
+  expect(texts().slice(1)).toEqual(['typo']);
+  await kith.outbox.discard(deletion);
+  await settle();
+  await reply('Messages.Edit', { seq: 8 });
+  expect([kith.outbox.items.value, texts().slice(1)]).toEqual([[], ['typo', 'oops']]);
+});
+
+test('a message carries the read marker from when it was queued', async () => {
+  const { kith, timeline, push } = await open();
+  await push(message(6, 'seen'));
+  timeline.markRead();
+  await push(message(7, 'unseen'));
+  await kith.send(1, 'hello');
+  expect(kith.outbox.items.value[0]?.request).toMatchObject({ last_seen_seq: 6 });
+});
+
+test('a text does not overtake a file that is still being copied', async () => {
+  const { kith } = await open();
+  const ids = await Promise.all([kith.sendFile(1, new Uint8Array(3), { name: 'a' }), kith.send(1, 'after')]);
+  expect(kith.outbox.items.value.map((item) => item.id)).toEqual(ids);
+});
+
 test('an oversized call fails without being sent', async () => {
   const { kith, sent } = await open();
   await expect(kith.call('Groups.Create', { request_id: '1', name: '字'.repeat(22_000) })).rejects.toMatchObject({

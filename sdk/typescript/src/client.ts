@@ -112,7 +112,7 @@ export class KithClient {
   readonly status: ReadonlySignal<Status>;
   /** The chat list: pinned chats first, and then by latest message. */
   readonly chats: ReadonlySignal<readonly Chat[]>;
-  /** The number of unread messages, excluding muted and archived chats and message requests. */
+  /** The number of unread messages, including message requests, but not muted and archived chats. */
   readonly unreadCount: ReadonlySignal<number>;
   /**
    * True while a part of the server's cluster is down. The affected chats keep their cached state, and messages to them
@@ -147,6 +147,8 @@ export class KithClient {
   readonly #ended = signal<'signed_out' | 'closed' | undefined>(undefined);
   readonly #pins = new Set<string>();
   readonly #typingIn = new Set<number>();
+  /** By chat, settles when the last file has been copied into the outbox. Later messages wait for it, to keep their order. */
+  readonly #copying = new Map<number, Promise<unknown>>();
   #auth?: Auth;
   #owner?: Owner;
   #token?: string;
@@ -289,6 +291,7 @@ export class KithClient {
   ): Promise<string> {
     if (this.core.encrypted.has(chatId) && !this.core.hooks.fileEncryption) throw encryptionRequired();
     this.#typingIn.delete(chatId);
+    if (this.#copying.has(chatId)) await this.#copying.get(chatId);
     return this.outbox.enqueue('Messages.Send', { ...fields, conversation_id: chatId, content: toContent(content) });
   }
 
@@ -327,7 +330,13 @@ export class KithClient {
 
   /** sendFile queues a message with a copy of a file, and returns its ID. The upload resumes after a restart. */
   sendFile(chatId: number, file: Blob | Uint8Array, options: SendFileOptions = {}): Promise<string> {
-    return this.#files.send(chatId, file, options);
+    const send = () => this.#files.send(chatId, file, options);
+    const queued = this.#copying.get(chatId)?.then(send) ?? send();
+    const settled: Promise<unknown> = Promise.allSettled([queued]).then(
+      () => this.#copying.get(chatId) === settled && this.#copying.delete(chatId),
+    );
+    this.#copying.set(chatId, settled);
+    return queued;
   }
 
   /** upload uploads a file without copying it, and returns its ref. It resumes after network errors. */

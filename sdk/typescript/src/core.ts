@@ -39,6 +39,7 @@ export function createCore(options: CoreOptions) {
   const store = createStore(ctx);
   const people = createPeople(timers, connection.call);
   const outbox = createOutboxQueue(ctx, connection);
+  outbox.policy.lastSeen = (chat) => store.dialogs.peek().get(chat)?.state?.read;
   const sync = createSync(ctx, connection, store, people, outbox);
   const reactions = createReactions(ctx, connection, store, outbox, sync);
   return { ...ctx, connection, store, people, outbox, sync, reactions };

@@ -34,15 +34,16 @@ test('a command is neither unread nor previewed', () => {
   expect(applyEvent(dialog, command, 'ann').state).toEqual({ ...dialog.state, head: 6, deleted: false });
 });
 
-test('who writes has read everything', () => {
-  expect(applyEvent(dialog, said(6, 'ann'), 'ann').state).toMatchObject({ unread: 0, mentions: 0, read: 6 });
+test('an own message leaves unread messages unread', () => {
+  const { unread, mentions, read } = dialog.state!;
+  expect(applyEvent(dialog, said(6, 'ann'), 'ann').state).toMatchObject({ unread, mentions, read, last: { seq: 6 } });
+  const caughtUp = { ...dialog, state: { ...dialog.state, unread: 0 } };
+  expect(applyEvent(caughtUp, said(6, 'ann'), 'ann').state).toMatchObject({ unread: 0, read: 6 });
 });
 
-test('so has the other person in a direct, if they let others see that', () => {
-  expect(
-    applyEvent({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read,
-  ).toBe(6);
-  expect(applyEvent(dialog, said(6, 'bob'), 'ann').state?.peer_read).toBeUndefined();
+test("the peer's message is no read receipt", () => {
+  const direct = { ...dialog, state: { ...dialog.state, peer_read: 3 } };
+  expect(applyEvent(direct, said(6, 'bob'), 'ann').state?.peer_read).toBe(3);
 });
 
 test('what the server has counted already is not counted again', () => {

@@ -61,13 +61,13 @@ function applyToState(state: DialogState, event: Event, me: string, group: boole
   const last = state.last as Message | undefined;
   switch (event.type) {
     case 'MessageSent':
-      if (event.body.content?.custom?.quiet)
-        return event.by === me ? { ...state, read: event.seq, unread: 0, mentions: 0 } : state;
-      if (event.by === me) return { ...state, last: event, read: event.seq, unread: 0, mentions: 0 }; // Sending a message marks the chat as read.
+      // The user's own message is never unread. If it marks others as read, the server sends ReadMoved.
+      if (event.by === me && !state.unread) state = { ...state, read: event.seq };
+      if (event.body.content?.custom?.quiet) return state;
+      if (event.by === me) return { ...state, last: event };
       return {
         ...state,
         last: event,
-        ...(state.peer_read && { peer_read: event.seq }),
         unread: (state.unread ?? 0) + (canBeUnread(event.body) ? 1 : 0),
         mentions: (state.mentions ?? 0) + (countsAsMention(event.body, me, group) ? 1 : 0),
       };

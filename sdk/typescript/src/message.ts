@@ -93,13 +93,29 @@ const fingerprint = ({ content, text }: Message) =>
       ?.sort(),
   ]);
 
+/**
+ * pendingChanges returns a function that applies the user's edits and deletions in a chat that the log does not have
+ * yet. It returns undefined for a deleted message. A failed change is not applied.
+ */
+export function pendingChanges({ outbox }: Core, chat: number, { acknowledged }: SentMessages) {
+  const changes = new Map<number | undefined, Content | 'deleted'>();
+  for (const item of [...acknowledged.value.map((ack) => ack.item), ...outbox.items.value]) {
+    if (item.error || item.request.conversation_id !== chat) continue;
+    const { seq, seqs = [], content } = item.request as { seq?: number; seqs?: number[]; content?: Content };
+    if (item.method === 'Messages.Edit' && content && changes.get(seq) !== 'deleted') changes.set(seq, content);
+    if (item.method === 'Messages.Revoke') changes.set(seq, 'deleted');
+    if (item.method === 'Messages.Delete') for (const each of seqs) changes.set(each, 'deleted');
+  }
+  return (message: Message): Message | undefined => {
+    const change = changes.get(message.seq);
+    if (change === 'deleted') return undefined;
+    return change ? { ...message, content: change, text: textOf(change).text ?? '' } : message;
+  };
+}
+
 /** mergeMessages returns a chat's cached messages, followed by the user's messages that are not in the log yet. */
-export function mergeMessages(
-  core: Core,
-  chat: number,
-  { acknowledged, ids }: SentMessages,
-  state?: DialogState,
-): Message[] {
+export function mergeMessages(core: Core, chat: number, sentMessages: SentMessages, state?: DialogState): Message[] {
+  const { acknowledged, ids } = sentMessages;
   const me = core.store.me.value;
   const log = core.store.log(chat).value;
   const sent = messagesOf(log)
@@ -107,7 +123,8 @@ export function mergeMessages(
     .map((event) => fromEvent(core, chat, event, ids, state));
   const unsent: Message[] = [];
   for (const ack of acknowledged.value)
-    if (ack.chat === chat && ack.seq > (lastSeq(log) ?? 0)) unsent.push(fromItem(ack.item, me));
+    if (ack.chat === chat && ack.item.method === 'Messages.Send' && ack.seq > (lastSeq(log) ?? 0))
+      unsent.push(fromItem(ack.item, me));
   for (const item of core.outbox.items.value) {
     if (item.method !== 'Messages.Send' || item.request.conversation_id !== chat) continue;
     const message = fromItem(item, me);
@@ -118,5 +135,6 @@ export function mergeMessages(
     if (echo) echo.id = item.id;
     else unsent.push(message);
   }
-  return [...sent, ...unsent.filter((m) => !m.content.custom?.quiet)];
+  const change = pendingChanges(core, chat, sentMessages);
+  return [...sent.flatMap((message) => change(message) ?? []), ...unsent.filter((m) => !m.content.custom?.quiet)];
 }

@@ -21,7 +21,7 @@ export interface OutboxItem<M extends Method = Method> {
   parts?: PendingFile[];
   /** Items in the same batch upload in order. */
   batch?: string;
-  /** Set for a forwarded copy. Later items in its chat wait for its uploads, so that the copies keep their order. */
+  /** Set for a forwarded copy, whose text must not be changed. */
   isCopy?: boolean;
 }
 
@@ -52,6 +52,26 @@ export interface PendingFile {
 
 /** uploading reports whether an item has unfinished uploads. */
 export const uploading = (item: OutboxItem) => Boolean(item.parts?.some((p) => !p.done));
+
+/** makesMessage reports whether an item sends a message. */
+export const makesMessage = ({ method }: OutboxItem) =>
+  method === 'Messages.Send' || method === 'Messages.Forward' || method === 'Polls.Create';
+
+/** isTargetDeleted reports whether a command failed because the message that it refers to was deleted or has expired. */
+export const isTargetDeleted = ({ reason }: KithError) =>
+  reason === 'message_revoked' || reason === 'message_not_found';
+
+/**
+ * withoutQuote returns a reply that can be sent after the message that it quotes was deleted or shortened. It returns
+ * undefined for any other item or error.
+ */
+export function withoutQuote(item: OutboxItem, error: KithError): OutboxItem | undefined {
+  const { reply, ...request } = (item as OutboxItem<'Messages.Send'>).request;
+  if (!reply || !makesMessage(item) || uploading(item)) return undefined;
+  if (isTargetDeleted(error)) return { ...item, request };
+  if (error.reason !== 'quote_out_of_range' || !(reply.quote_offset || reply.quote_length)) return undefined;
+  return { ...item, request: { ...request, reply: { seq: reply.seq } } } as OutboxItem;
+}
 
 /** laneOf returns the chat whose queue an item is in. Each lane sends its items in order, one at a time. */
 export const laneOf = ({ request }: OutboxItem) => request.to_conversation_id ?? request.conversation_id;

@@ -6,7 +6,16 @@ import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import { isUnreachable, type KithError } from './errors.ts';
 import type { Method } from './methods.ts';
-import { isProtective, laneOf, reasonExpired, uploading, type EnqueueOptions, type OutboxItem } from './outbox-item.ts';
+import {
+  isProtective,
+  laneOf,
+  makesMessage,
+  reasonExpired,
+  uploading,
+  withoutQuote,
+  type EnqueueOptions,
+  type OutboxItem,
+} from './outbox-item.ts';
 import { retryDelay } from './timers.ts';
 import { randomId } from './token.ts';
 
@@ -20,10 +29,12 @@ const blockedRetry = 30_000;
 export interface OutboxPolicy {
   /** If set, an item waits until its `sentAt` is stored. Otherwise, a crash can hide that it was sent. */
   storeBeforeSend?: boolean;
-  /** If set, later items in a chat wait for an item's uploads. */
-  waitForUploads?: boolean;
+  /** Reports whether an item may be sent before an earlier one in its chat has finished uploading. By default, none may. */
+  mayOvertakeUpload?(item: OutboxItem): boolean;
   /** If set, a new connection sends before it syncs. On a slow link, the replies would otherwise wait behind the sync. */
   sendBeforeSync?: boolean;
+  /** Returns the seq up to which the user has read a chat or thread. A new message carries it to the server. */
+  lastSeen?(conversation: number): number | undefined;
   /** Runs before an item is first sent. It can return fields to store, such as an earlier `sentAt`. */
   beforeSend?(item: OutboxItem): Promise<Partial<OutboxItem>> | undefined;
   /** Reports whether to retry an item even though the server may have forgotten its request ID. */
@@ -57,7 +68,17 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
   function create(method: Method, request: object, options?: EnqueueOptions): OutboxItem {
     // Strictly increasing, because add sorts by it.
     lastQueuedAt = Math.max(ctx.now(), lastQueuedAt + 1, (items.peek().at(-1)?.at ?? 0) + 1);
-    return { id: randomId(), method, request, at: lastQueuedAt, held: !connected.value, ...options } as OutboxItem;
+    const item = {
+      id: randomId(),
+      method,
+      request,
+      at: lastQueuedAt,
+      held: !connected.value,
+      ...options,
+    } as OutboxItem;
+    const mayRepeat = options?.id && !options.parts; // The server rejects an app's ID if its request has changed.
+    const last_seen_seq = makesMessage(item) && !mayRepeat && policy.lastSeen?.(laneOf(item)!);
+    return last_seen_seq ? ({ ...item, request: { last_seen_seq, ...request } } as OutboxItem) : item;
   }
 
   /** add queues the items that are not queued yet. It does not store them. */
@@ -117,15 +138,24 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
 
   /** nextIn returns a lane's next sendable item. A forward also waits for earlier items in its source chat. */
   function nextIn(lane: unknown): OutboxItem | undefined {
-    const ready = items.value.filter(
-      (item) => !item.error && (policy.waitForUploads || item.isCopy || !uploading(item)) && !isBlocked(item),
-    );
+    const ready = withoutOvertaken(items.value.filter((item) => !item.error && !isBlocked(item)));
     const next = ready.find((item) => laneOf(item) === lane);
     if (!next || uploading(next)) return undefined;
     const first = ready.find(
       (item) => isProtective(item) || item.request.conversation_id === next.request.conversation_id,
     );
     return first === next ? next : undefined;
+  }
+
+  /** withoutOvertaken leaves out the uploads and the items that wait for them, if the policy lets others go first. */
+  function withoutOvertaken(pending: OutboxItem[]): OutboxItem[] {
+    const { mayOvertakeUpload } = policy;
+    if (!mayOvertakeUpload) return pending;
+    const lanes = new Set<unknown>();
+    return pending.filter((item) => {
+      if (uploading(item)) lanes.add(laneOf(item));
+      return !lanes.has(laneOf(item)) || (!uploading(item) && mayOvertakeUpload(item));
+    });
   }
 
   /** hasSendable reports whether any item is being sent or is ready to be. It is reactive. */
@@ -188,7 +218,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
 
   /** markFailed handles a permanent error. */
   function markFailed(item: OutboxItem, error: KithError) {
-    const amended = policy.amend?.(item, error);
+    const amended = withoutQuote(item, error) ?? policy.amend?.(item, error);
     if (amended) return void replace(amended);
     const { code, reason, params, message } = error;
     (policy.onFailure ?? replace)({ ...item, error: { code, reason, params, message } }, error);

@@ -4,7 +4,7 @@ import { KithError } from './errors.ts';
 import { lastSeq } from './log.ts';
 import type { Method, Request } from './methods.ts';
 import { observable } from './observable.ts';
-import { laneOf, mayBeSent, type EnqueueOptions, type OutboxItem } from './outbox-item.ts';
+import { isTargetDeleted, laneOf, mayBeSent, type EnqueueOptions, type OutboxItem } from './outbox-item.ts';
 import type { Command } from './types.ts';
 
 /** The default limit on pending and failed items. */
@@ -15,9 +15,6 @@ const maxRequestLength = 256 * 1024;
 
 /** The number of recently sent messages that keep their outbox ID as their message ID. */
 const maxRecentMessages = 1000;
-
-/** The error reasons for a message that was deleted or has expired. */
-const deletedReasons = ['message_revoked', 'message_not_found'];
 
 /** Outbox is a durable queue of commands. Each takes effect once, and those of one chat run in order. */
 export interface Outbox {
@@ -54,9 +51,9 @@ export function createOutbox(
   const queue = core.outbox;
   const storing = signal(0);
   let lastEnqueue: Promise<unknown> = Promise.resolve();
-  queue.policy.storeBeforeSend = queue.policy.waitForUploads = queue.policy.sendBeforeSync = true;
-  queue.policy.onFailure = (item, { reason }) => {
-    const isObsolete = item.method === 'Reactions.React' && deletedReasons.includes(reason ?? '');
+  queue.policy.storeBeforeSend = queue.policy.sendBeforeSync = true;
+  queue.policy.onFailure = (item, error) => {
+    const isObsolete = item.method === 'Reactions.React' && isTargetDeleted(error);
     void (isObsolete ? queue.remove(item.id) : queue.replace(item));
   };
   core.sync.onEvent(({ type }) => type === 'Connected' && resume().catch(core.onError));
@@ -138,7 +135,7 @@ export type SentMessages = ReturnType<typeof trackSentMessages>;
 
 /** trackSentMessages records what timelines need to match outbox items to their events, which have no request ID. */
 export function trackSentMessages({ connection, outbox, reactions, store, sync }: Core) {
-  /** Messages that the server has acknowledged, but whose events have not been applied. */
+  /** Messages, edits and deletions that the server has acknowledged, but whose events have not been applied. */
   const acknowledged = signal<readonly { item: OutboxItem; chat: number; seq: number; connectionId: number }[]>([]);
   /** Outbox IDs by "chat:seq". */
   const ids = new Map<string, string>();
@@ -158,9 +155,10 @@ export function trackSentMessages({ connection, outbox, reactions, store, sync }
     reactions.confirm(item);
     const chat = laneOf(item)!;
     if (store.dialogs.value.get(chat)?.info?.large && !store.openChats.has(chat)) sync.scheduleSync(); // No event will arrive.
-    if (item.method !== 'Messages.Send') return;
-    const { seq } = reply as { seq: number };
-    ids.set(`${chat}:${seq}`, item.id);
+    if (!['Messages.Send', 'Messages.Edit', 'Messages.Revoke'].includes(item.method)) return;
+    const { seq } = reply as { seq?: number };
+    if (!seq) return; // Nothing has changed.
+    if (item.method === 'Messages.Send') ids.set(`${chat}:${seq}`, item.id);
     if (ids.size > maxRecentMessages) ids.delete(ids.keys().next().value!);
     acknowledged.value = [...acknowledged.value, { item, chat, seq, connectionId }].slice(-maxRecentMessages);
   };

@@ -42,6 +42,12 @@ export function createThreads(core: Core) {
   /** The read markers that the server does not have yet, by the thread's ID. */
   const pendingReads = signal<ReadonlyMap<number, number>>(new Map());
 
+  /** How far the user has read each thread on this device. The server keeps no marker until they follow it. */
+  const seen = new Map<number, number>();
+  const { policy } = core.outbox;
+  const lastSeenInChat = policy.lastSeen;
+  policy.lastSeen = (conversation) => seen.get(conversation) ?? lastSeenInChat?.(conversation);
+
   function stateOf(chat: number): ChatThreads {
     if (!chats.has(chat))
       chats.set(chat, {
@@ -196,6 +202,7 @@ export function createThreads(core: Core) {
     const root = roots.get(threadId);
     const item = root && stateOf(root.chat).bySeq.peek().get(root.seq);
     if (!item || through <= (item.read ?? 0)) return false;
+    seen.set(threadId, Math.max(through, seen.get(threadId) ?? 0));
     pendingReads.value = new Map(pendingReads.peek()).set(threadId, through);
     update(root.chat, [item]);
     cancelSending ??= timers.after(markDelay, sendMarkers);
@@ -212,7 +219,7 @@ export function createThreads(core: Core) {
     const { chat, seq } = roots.get(threadId)!;
     try {
       const { thread } = await call('Threads.MarkRead', { conversation_id: chat, seq, through });
-      update(chat, [thread!]);
+      update(chat, thread ? [thread] : []); // There is none if the user has lost access.
     } catch (error) {
       if ((error as KithError).retryable) return void (cancelSending ??= timers.after(retryAfter, sendMarkers));
     }

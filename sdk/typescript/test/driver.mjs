@@ -116,7 +116,7 @@ const commands = {
   follow_thread: ({ chat, seq, following }) => kith.setThreadFollowing(chat, seq, following),
   load_older: ({ chat }) => timelines.get(chat).loadOlder(),
   mark_read: ({ chat }) => timelines.get(chat).markRead(),
-  send: async ({ chat, text }) => ({ id: await kith.send(chat, text) }),
+  send: async ({ chat, text, seq }) => ({ id: await kith.send(chat, text, seq ? { reply: { seq } } : undefined) }),
   send_file: async ({ chat, path }) => ({
     id: await kith.sendFile(chat, await readFile(path), { name: basename(path) }),
   }),

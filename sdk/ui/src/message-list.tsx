@@ -88,7 +88,7 @@ function List({ chatId, renderMessage, isFocused = true, ...callbacks }: Message
   // The list jumps by mounting again, because scrolling would race with its own initial scroll.
   const { jump, isJumping } = unread;
   const isSettled = !unread.isPending && !isJumping;
-  const isReading = isInView && isSettled && !isRequest;
+  const isReading = isInView && isSettled;
   const lastSeq = messages.findLast((message) => message.seq)?.seq;
   function readVisible() {
     if (!isReading || !list.current) return;

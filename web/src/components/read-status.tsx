@@ -1,28 +1,30 @@
 // The read status of outgoing messages.
 
-import { hasPosts, isBot, type Dialog } from '../store/dialog.ts';
-import { log, me } from '../store/state.ts';
-import { isMessage, type Message } from '@kith/sdk/log';
+import { useEffect } from 'preact/hooks';
+import { hasPosts, isAssistant, isBot, type Dialog } from '../store/dialog.ts';
+import { groupReadThrough, watchGroupReading } from '../store/group-reading.ts';
+import { me } from '../store/state.ts';
+import type { Message } from '@kith/sdk/log';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 
 /**
- * readThrough returns the highest seq that another member has read. Groups do not broadcast read markers,
- * so it assumes that a sender has read all earlier messages.
+ * useReadThrough returns the highest seq that another member has read. In a group, it asks the server about the
+ * user's message `latest`, and if `live` is set, keeps asking until that message has a reader.
  */
-export const readThrough = (d: Dialog) =>
-  d.peer
-    ? (d.state?.peer_read ?? 0)
-    : (log(d.conversation_id!).value.rows.findLast(
-        (r) => isMessage(r) && r.by !== me.value && !r.body.system && !r.body.imported && !isBot(r.by),
-      )?.seq ?? 1) - 1;
+export function useReadThrough(d: Dialog, latest: Message | undefined, live: boolean) {
+  const conversation = d.conversation_id!;
+  const seq = d.info?.type === 'GROUP' && !d.visitor && latest?.by === me.value ? latest.seq : 0;
+  useEffect(() => (seq ? watchGroupReading(conversation, seq, live) : undefined), [conversation, seq, live]);
+  return d.peer ? (d.state?.peer_read ?? 0) : groupReadThrough(conversation).value;
+}
 
 /**
  * wasRead reports whether another member has read a message. It returns undefined for incoming messages,
- * posts and messages to a bot, which show no read status.
+ * posts and messages to a bot or an assistant, which show no read status.
  */
-export const wasRead = (d: Dialog, message: Message, through?: number) =>
-  message.by !== me.value || hasPosts(d) || isBot(d.peer) ? undefined : message.seq <= (through ?? readThrough(d));
+export const wasRead = (d: Dialog, message: Message, through: number) =>
+  message.by !== me.value || hasPosts(d) || isBot(d.peer) || isAssistant(d.peer) ? undefined : message.seq <= through;
 
 /** Ticks shows whether an outgoing message is sent or read. */
 export function Ticks({ read }: { read?: boolean }) {

@@ -19,6 +19,7 @@ vi.doMock('@kith/sdk/connection', () => ({
     },
   }),
 }));
+vi.doMock('../messaging/files/upload.ts', () => ({ uploadAll() {} }));
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
 /** A read returns its snapshot only when this promise resolves. */
@@ -33,7 +34,7 @@ vi.doMock('./persist.ts', () => ({
     return rows;
   },
 }));
-const { discard, resend, restore, flush, outbox, enqueue, markFailed } = await import('./outbox.ts');
+const { discard, resend, restore, flush, outbox, enqueue, markFailed, replace } = await import('./outbox.ts');
 
 /**
  * afterACut queues actions offline and reconnects. It returns a lowercase letter for each call sent, and an uppercase
@@ -72,6 +73,18 @@ it('lets nothing overtake a ban or a block', async () => {
       ['Messages.Send', { conversation_id: 2 }],
     ),
   ).toBe('aAbBcC');
+});
+
+it('sends messages after an earlier upload, but lets a deletion go first', async () => {
+  [connected.value, happened.length] = [true, 0];
+  const parts = [{ as: 'new', name: 'a.jpg', mime: 'image/jpeg', bytes: 1 }];
+  void enqueue('Messages.Send', { conversation_id: 1 }, { id: 'photo', parts });
+  const text = enqueue('Messages.Send', { conversation_id: 1 }, { id: 'text' });
+  await enqueue('Messages.Revoke', { conversation_id: 1 }, { id: 'revoke' });
+  await replace({ ...outbox.value[0]!, parts: [{ ...parts[0]!, done: true }] });
+  flush();
+  await text;
+  expect(happened).toEqual(['revoke', 'REVOKE', 'photo', 'PHOTO', 'text', 'TEXT']);
 });
 
 it('writes what leaves at once only once', async () => {

@@ -2,7 +2,7 @@
 // sees when a command fails.
 
 import { textOf, type KithError, type Method, type Reply, type Request } from '@kith/sdk';
-import { laneOf, mayBeSent, uploading, type EnqueueOptions, type OutboxItem } from '@kith/sdk/core';
+import { laneOf, makesMessage, mayBeSent, uploading, type EnqueueOptions, type OutboxItem } from '@kith/sdk/core';
 import { signal } from '@preact/signals';
 import { core } from '../api/core.ts';
 import { perConversation } from './per-conversation.ts';
@@ -10,7 +10,7 @@ import { save } from './persist.ts';
 import { serverNow } from './time.ts';
 import { loadOutbox } from './upgrade.ts';
 
-export { isProtective, laneOf, uploading, type OutboxItem, type PendingFile } from '@kith/sdk/core';
+export { isProtective, laneOf, makesMessage, uploading, type OutboxItem, type PendingFile } from '@kith/sdk/core';
 export const { items: outbox, resume: flush, markFailed, replace } = core.outbox;
 const { add, create, get, policy, remove, retry, waiters } = core.outbox;
 
@@ -33,8 +33,6 @@ export const autoDelete = perConversation<number | undefined>(undefined);
  * another member extends or disables the timer.
  */
 export const shortestAutoDelete = perConversation<number | undefined>(undefined);
-
-export const makesMessage = (s: OutboxItem) => ['Messages.Send', 'Messages.Forward', 'Polls.Create'].includes(s.method);
 
 /**
  * withTimer attaches the expected timer to a message, so that the server rejects the message rather than keep
@@ -113,6 +111,9 @@ tabs.onmessage = ({ data: [id, done] }) => {
   if (!done || !waiters.has(id)) void remove(id);
 };
 
+// Messages keep their order, and are sent before the user leaves. A deletion or a ban must not wait for a large file.
+policy.mayOvertakeUpload = (item) => !makesMessage(item) && item.method !== 'Groups.Leave';
+
 policy.retryExpired = (item) => {
   if (item.method === 'Consents.Withdraw') warn(item); // A repeat could withdraw a newer consent.
   return isSafeToRepeat(item);
@@ -167,12 +168,10 @@ async function firstSentInAnyTab({ id, at }: OutboxItem) {
 
 const hasText = ({ method }: OutboxItem) => method === 'Messages.Send' || method === 'Polls.Create';
 
-// A message is resent without a rejected link preview, or without the quote of a deleted message.
+// A message is resent without a rejected link preview.
 policy.amend = (item, error) => {
   const content = withoutPreview(item, error);
-  if (content) return { ...item, request: { ...item.request, content } } as OutboxItem;
-  const { reply, ...request } = (item as OutboxItem<'Messages.Send'>).request;
-  if (hasText(item) && reply && error.code === 'not_found' && !uploading(item)) return { ...item, request };
+  return content && ({ ...item, request: { ...item.request, content } } as OutboxItem);
 };
 
 // Messages and polls stay in the outbox, so that their text is not lost. Other items are dropped.
@@ -186,7 +185,8 @@ policy.onFailure = (item, error) => {
   }
   void remove(item.id);
   if (mayBeSent(item)) warn(item);
-  else if (item.method !== 'Files.Delete' || error.code !== 'not_found') lastError.value = error.message; // Deleting a missing file is not an error.
+  else if (error.code !== 'not_found' || !/^Files\.Delete$|\.MarkRead$/.test(item.method))
+    lastError.value = error.message; // Deleting or reading what is gone is not an error.
   if (error.code === 'too_large')
     import('../billing/premium/prompts.tsx').then((m) => m.offerHigherLimit(error)).catch(() => {});
 };

@@ -110,6 +110,11 @@ func (d *driver) run(ctx context.Context, cmd command) (object, error) {
 		thread, err := c.OpenThread(ctx, cmd.Chat, cmd.Seq)
 		return object{"chat": thread}, err
 	case "send":
+		if cmd.Seq != 0 {
+			reply := &api.SendRequest{ConversationId: cmd.Chat, Content: kith.Text(cmd.Text), Reply: &api.Reply{Seq: cmd.Seq}}
+			id, err := kith.Enqueue(c, api.MessagesSend, reply)
+			return object{"id": id}, err
+		}
 		id, err := c.Send(cmd.Chat, cmd.Text)
 		return object{"id": id}, err
 	case "send_file":

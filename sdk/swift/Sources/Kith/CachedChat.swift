@@ -147,19 +147,14 @@ final class CachedChat {
     private func countMessage(_ event: API.Event) {
         var next = state
         defer { state = next }
-        if event.by.exact == me {  // Sending marks the chat as read.
-            next.read = event.seq
-            next.unread = 0
-            next.mentions = 0
-        }
+        // If the user's message marks others as read, the server sends ReadMoved instead.
+        if event.by.exact == me && next.unread == 0 { next.read = event.seq }
         guard let message = Message(event, chatId: id) else { return }
         next.last = event
         next.deleted = false
         if message.sender.exact == me {
             if info.slowModeSeconds > 0 { next.slowModeUntil = event.at + Int64(info.slowModeSeconds) * 1000 }
             if next.requestMessagesLeft > 0 { next.requestMessagesLeft -= 1 }
-        } else if next.peerRead > 0 {
-            next.peerRead = event.seq
         }
         if event.seq > next.read && canBeUnread(message) {
             next.unread = min(next.unread + 1, Self.maxUnread)

@@ -33,12 +33,16 @@ final class CommandQueue {
     private final class Entry {
         let command: StoredCommand
         let reaction: API.ReactRequest?
+        let edit: API.EditRequest?
+        let deletedSeqs: [UInt64]
         let message: Message?
         var item: OutboxItem
 
         init(_ command: StoredCommand) {
             self.command = command
             reaction = command.request(of: API.Reactions.react)
+            edit = command.request(of: API.Messages.edit)
+            deletedSeqs = command.request(of: API.Messages.revoke).map { [$0.seq] } ?? command.request(of: API.Messages.delete)?.seqs ?? []
             item = OutboxItem(
                 id: command.id, method: command.method, chatId: command.chatId == 0 ? nil : command.chatId, error: command.error,
                 progress: command.upload == nil ? nil : command.firstSentAt == nil ? 0 : 1)
@@ -82,7 +86,7 @@ final class CommandQueue {
         guard method.traits.contains(.requestId) else {
             throw KithError(.invalid, "\(method.name) has no request_id, so it cannot be queued")
         }
-        let encoded = try EncodedRequest(method, request)
+        let encoded = try EncodedRequest(method, withLastSeen(request))
         try client.plaintextGuard.checkCached(method.name, chatId: encoded.chatId)
         guard entry(encoded.id) == nil else {
             throw KithError(.conflict, "the outbox already has this request_id", reason: "request_id_reused")
@@ -196,6 +200,14 @@ final class CommandQueue {
                 messages.append(message)
             }
         }
+        for entry in entries where entry.command.chatId == chatId && entry.command.isWaiting {
+            if let edit = entry.edit, let content = edit.content, let index = messages.firstIndex(where: { $0.seq == edit.seq }) {
+                messages[index].body.content = content
+            }
+            for seq in entry.deletedSeqs {
+                messages.removeAll { $0.seq == seq }
+            }
+        }
         return messages
     }
 
@@ -248,6 +260,8 @@ final class CommandQueue {
                     remove(command)
                 } else if command.method == API.Reactions.react.name && error.code == .notFound {
                     remove(command)  // The message was deleted.
+                } else if let json = withoutQuote(command.id, after: error) {
+                    update(command.id) { $0.request = json }
                 } else {
                     update(command.id) { $0.error = error }
                 }
@@ -306,6 +320,36 @@ final class CommandQueue {
     }
 
     // MARK: Helpers
+
+    /// Adds the user's read position to a new message. A request stays unchanged if the app has set the position or the
+    /// request ID, because the server rejects a repeated ID with another request.
+    private func withLastSeen<Request>(_ request: Request) -> Request {
+        if var send = request as? API.SendRequest, send.lastSeenSeq == 0, send.requestId.isEmpty {
+            send.lastSeenSeq = lastSeen(in: send.conversationId)
+            return send as? Request ?? request
+        }
+        if var forward = request as? API.ForwardRequest, forward.lastSeenSeq == 0, forward.requestId.isEmpty {
+            forward.lastSeenSeq = lastSeen(in: forward.toConversationId)
+            return forward as? Request ?? request
+        }
+        if var poll = request as? API.CreatePollRequest, poll.lastSeenSeq == 0, poll.requestId.isEmpty {
+            poll.lastSeenSeq = lastSeen(in: poll.conversationId)
+            return poll as? Request ?? request
+        }
+        return request
+    }
+
+    private func lastSeen(in chatId: UInt64) -> UInt64 {
+        client.cache[chatId]?.state.read ?? client.threads[chatId]?.lastMarker ?? 0
+    }
+
+    /// Returns the request of a reply without its quote, if the error says that the quoted message is gone.
+    private func withoutQuote(_ id: String, after error: KithError) -> String? {
+        guard error.reason == "message_revoked" || error.reason == "message_not_found" else { return nil }
+        guard var request = entry(id)?.command.request(of: API.Messages.send), request.reply != nil else { return nil }
+        request.reply = nil
+        return try? JSON.encode(request).utf8String
+    }
 
     private func entry(_ id: String) -> Entry? {
         entries.first { $0.command.id == id }

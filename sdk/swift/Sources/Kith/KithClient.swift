@@ -23,7 +23,7 @@ public final class KithClient {
     /// and requests.
     public nonisolated let chats = StateStream<[Chat]>([])
 
-    /// The total of unread messages, except in muted, archived and hidden chats and in message requests.
+    /// The total of unread messages, including message requests, but not muted, archived and hidden chats.
     public nonisolated let unreadCount = StateStream(0)
 
     /// True while a part of the server's cluster is down. The affected chats keep their cached state, and messages to them
@@ -374,7 +374,7 @@ public final class KithClient {
         let now = options.now
         let counted = chats.value.filter { chat in
             let settings = chat.dialog.settings ?? API.DialogSettings()
-            return !chat.isRequest && !settings.archived && !settings.hidden && settings.mutedUntil <= now
+            return !settings.archived && !settings.hidden && settings.mutedUntil <= now
         }
         unreadCount.set(counted.reduce(0) { $0 + $1.unread })
     }

@@ -77,7 +77,7 @@ final class OpenedThread: Recovery {
 
     /// The events that have overtaken the subscribe reply, or nil if no reply is expected.
     private var earlyEvents: [API.Event]?
-    private var lastMarker: UInt64 = 0
+    private(set) var lastMarker: UInt64 = 0
 
     init(_ client: KithClient, id: UInt64, chatId: UInt64, root: UInt64) {
         self.client = client

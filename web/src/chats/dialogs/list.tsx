@@ -38,7 +38,7 @@ import { formatShortTime, formatNumber, t } from '../../i18n/index.ts';
 import { hasAll, wordsOf } from '../../i18n/search.ts';
 import { chatMenu } from './menu.ts';
 import { importedName, titleOf } from '../../store/titles.ts';
-import { wasRead, Ticks } from '../../components/read-status.tsx';
+import { useReadThrough, wasRead, Ticks } from '../../components/read-status.tsx';
 import { typingIn } from './typing.ts';
 import { assistants } from '../../store/assistants.ts';
 import { hasAskTab } from '../../store/features.ts';
@@ -296,6 +296,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
   const threads = unreadThreads(d.conversation_id!);
   const quiet = isMuted(d);
   const last = d.state?.last as Message | undefined;
+  const readThrough = useReadThrough(d, last, false);
   return (
     <a
       href={(here ? toChat : toChatAsLeft)(d.conversation_id!)}
@@ -326,7 +327,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
           )}
           {last && (
             <time>
-              {!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}
+              {!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last, readThrough)} />}
               {formatShortTime(last.at)}
             </time>
           )}

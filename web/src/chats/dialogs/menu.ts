@@ -92,8 +92,13 @@ export function chatMenu(event: Event, d: Dialog) {
             }));
             markUnread(d, false);
             if (d.state?.unread) void enqueue('Receipts.MarkRead', { conversation_id, seq });
-            for (const thread of unreadThreads(conversation_id))
-              void enqueue('Threads.MarkRead', { conversation_id, seq: thread.seq, through: Number.MAX_SAFE_INTEGER });
+            for (const thread of unreadThreads(conversation_id)) {
+              const root = { conversation_id, seq: thread.seq };
+              // The notice can outlive its thread.
+              enqueue('Threads.MarkRead', { ...root, through: Number.MAX_SAFE_INTEGER }).catch(() =>
+                enqueue('Notices.MarkSeen', root),
+              );
+            }
           },
         }
       : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },

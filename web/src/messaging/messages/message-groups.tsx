@@ -12,7 +12,7 @@ import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { log, me, nameOf, person } from '../../store/state.ts';
 import { openMissed } from '../../components/loaders/catchup.ts';
-import { readThrough, wasRead } from '../../components/read-status.tsx';
+import { useReadThrough, wasRead } from '../../components/read-status.tsx';
 import { isGroupOrChannel } from './activity.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
@@ -50,7 +50,11 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
   // Every event replaces the dialog. Memoize it, so that bubbles rerender only when a field that they use
   // changes.
   const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
-  const through = readThrough(dialog);
+  const through = useReadThrough(
+    dialog,
+    rows.findLast((m) => m.by === me.value),
+    true,
+  );
   const keyOf = useKeys();
   const out: ComponentChildren[] = [];
   const group = !d.peer;

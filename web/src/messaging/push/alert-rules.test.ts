@@ -12,7 +12,7 @@ test.each<[name: string, dialog: Partial<Dialog>, settings: PushSettings, messag
   ['an unread chat', {}, {}, true, true],
   ['a read chat', { state: { last, unread: 0 } }, {}, false, false],
   ['a deleted message', { state: { last: { ...last, body: { revoked: true } }, unread: 1 } }, {}, false, false],
-  ['a message request', { side: 'ASKED' }, {}, false, false],
+  ['a message request', { side: 'ASKED' }, {}, true, true],
   ['a hidden chat', { settings: { hidden: true } }, {}, false, false],
   ['an archived chat', { settings: { archived: true } }, {}, true, true],
   ['a muted chat', muted, {}, false, true],
@@ -36,6 +36,7 @@ test.each<[name: string, dialog: Partial<Dialog>, settings: PushSettings, messag
 
 test('previewLevel hides secret and discreet chats', () => {
   expect(previewLevel(group, { preview: 'SENDER' })).toBe('SENDER');
+  expect(previewLevel({ ...group, side: 'ASKED' }, {})).toBe('SENDER');
   expect(previewLevel({ ...group, conversation_id: -1 }, {})).toBe('NOTHING');
   expect(previewLevel({ ...group, info: { discreet: true } }, {})).toBe('NOTHING');
 });

@@ -18,7 +18,7 @@ function isQuietTime({ quiet_from: from = 0, quiet_until: until = 0, time_zone }
 export function shouldAlert(dialog: Dialog, mentioned: boolean, settings: PushSettings, now: number): boolean {
   const last = dialog.state?.last as Message | undefined;
   if (!last || !dialog.state?.unread || !canBeUnread(last.body)) return false;
-  if (['requests', 'hidden', 'threads'].includes(folderOf(dialog))) return false;
+  if (['hidden', 'threads'].includes(folderOf(dialog))) return false;
   if (settings.off || isQuietTime(settings, now)) return false;
   const { type, large } = dialog.info ?? {};
   if (isMuted(dialog, now) || (type && settings.muted_types?.includes(type)))
@@ -31,5 +31,7 @@ export const shouldAlertOfThread = (settings: PushSettings, now: number) =>
   !settings.off && !isQuietTime(settings, now);
 
 /** previewLevel returns how much a notification may show. Secret and discreet chats never show a name or a text. */
-export const previewLevel = (dialog: Dialog, settings: PushSettings): PushSettingsPreview =>
-  dialog.conversation_id! < 0 || dialog.info?.discreet ? 'NOTHING' : (settings.preview ?? 'PREVIEW_UNSPECIFIED');
+export function previewLevel(dialog: Dialog, { preview }: PushSettings): PushSettingsPreview {
+  if (dialog.conversation_id! < 0 || dialog.info?.discreet || preview === 'NOTHING') return 'NOTHING';
+  return dialog.side === 'ASKED' ? 'SENDER' : (preview ?? 'PREVIEW_UNSPECIFIED'); // A stranger's text stays hidden.
+}

@@ -63,6 +63,7 @@ function noticeNewMessage(dialog: Dialog) {
   const before = seen.get(conversation);
   seen.set(conversation, { seq: Math.max(last?.seq ?? 0, before?.seq ?? 0), mentions });
   if (!last || last.by === me.value || last.body.imported || last.seq <= (before?.seq ?? 0)) return;
+  if (dialog.side === 'ASKED' && before?.seq) return; // Only a message request's first message is announced.
   const isOld = serverNow() - last.at > Math.min(maxAge, performance.now());
   if (isOld && !(before && isSecret(conversation))) return; // A secret message has the sender's time, which may be wrong.
   const touched = navigator.userActivation?.hasBeenActive;

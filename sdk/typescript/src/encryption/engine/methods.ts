@@ -24,13 +24,13 @@ const reads: Handlers<Chat> = {
 
 const writes: Handlers<Chat> = {
   async 'Messages.Send'(ctx, chat, request) {
-    const { request_id, content, reply, auto_delete_seconds, silent } = request;
+    const { request_id, content, reply, auto_delete_seconds, silent, last_seen_seq } = request;
     const { forwarded } = request as { forwarded?: boolean }; // Only encrypted chats accept this field.
     const keys = await Promise.all(refsOf(content).map(async (ref) => [ref, await fileKey(ctx, ref)]));
     const reply_to = reply?.seq ? (await getRow(ctx, chat, reply.seq))?.id : undefined;
     const files = keys.length ? Object.fromEntries(keys) : undefined;
     const payload = { type: 'message', content, reply_to, forwarded, files };
-    return send(ctx, chat, request_id, payload, { quiet: false, auto_delete_seconds, silent });
+    return send(ctx, chat, request_id, payload, { quiet: false, auto_delete_seconds, silent, last_seen_seq });
   },
   async 'Messages.Edit'(ctx, chat, { request_id, seq, content }) {
     const { id, by } = await targetOf(ctx, chat, seq);
@@ -98,7 +98,7 @@ async function send(
   if (by === ctx.me) return { seq, at };
   const olm = readyOlm(ctx);
   const fields = { ...payload, id };
-  if (isSecretChat(chat)) return secret.sendPayload(ctx, chat, fields);
+  if (isSecretChat(chat)) return secret.sendPayload(ctx, chat, fields, options.last_seen_seq);
   return sendPayload(ctx, olm, chat, id, encodePayload(fields), options);
 }
 

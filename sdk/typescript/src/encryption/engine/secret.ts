@@ -50,8 +50,8 @@ function tell(ctx: Context, chat: SecretChat, payload: Parameters<typeof enqueue
   if (chat.secret.state !== 'closed') enqueue(ctx, chat, payload);
 }
 
-/** sendPayload stores and queues a message, an edit or a reaction. */
-export async function sendPayload(ctx: Context, chat: SecretChat, fields: { type: string }) {
+/** sendPayload stores and queues a message, an edit or a reaction. It marks the messages up to `lastSeen` as read. */
+export async function sendPayload(ctx: Context, chat: SecretChat, fields: { type: string }, lastSeen = 0) {
   const { secret } = chat;
   const reason = ctx.blockOf(chat)?.reason ?? (secret.queued - secret.acked >= maxUnacknowledged && 'mailbox_full');
   if (reason === 'closed') throw new EngineError('denied', 'secret_chat_closed');
@@ -59,7 +59,7 @@ export async function sendPayload(ctx: Context, chat: SecretChat, fields: { type
   const isMessage = fields.type === 'message';
   const json = encodePayload({ ...fields, ...(isMessage && { at: Date.now(), ttl_seconds: secret.timer }) });
   const payload = parsePayload(json) as PayloadOf<'message' | 'edit' | 'reaction'>;
-  if (isMessage) await markRead(ctx, chat, chat.cursor);
+  await markRead(ctx, chat, lastSeen);
   const n = enqueue(ctx, chat, payload, isMessage ? chat.cursor + 1 : undefined);
   const { seq, at } = await append(ctx, chat, { by: ctx.me, payload: json, n }, payload);
   return { seq, at };

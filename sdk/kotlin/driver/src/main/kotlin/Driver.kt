@@ -96,7 +96,7 @@ private class Session {
             "follow_thread" -> client.setThreadFollowing(chat, number("seq"), ThreadItem.Following.forNumber(followingNames.indexOf(text("following"))))
             "load_older" -> timeline(chat).loadOlder()
             "mark_read" -> timeline(chat).markRead()
-            "send" -> mapOf("id" to client.send(chat, text("text")))
+            "send" -> mapOf("id" to client.send(chat, text("text"), replyTo = number("seq").takeIf { it != 0L }))
             "send_file" -> mapOf("id" to client.sendFile(chat, File(text("path")), "application/octet-stream"))
             "download" -> client.download(timeline(chat).messages.value.single { it.seq == number("seq") }, File(text("path")))
             "edit" -> client.edit(chat, number("seq"), text("text"))

@@ -122,15 +122,13 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
     }
 
     private fun countMessage(event: Event) = updateState {
-        if (event.by == me) setRead(event.seq).setUnread(0).setMentions(0) // Sending marks the chat as read.
+        if (event.by == me && unread == 0) read = event.seq // If it marks others as read, the server sends ReadMoved instead.
         val message = event.toMessage(id) ?: return@updateState
         last = event
         deleted = false
         if (message.sender == me) {
             if (dialog.info.slowModeSeconds > 0) slowModeUntil = event.at + dialog.info.slowModeSeconds * 1000L
             if (requestMessagesLeft > 0) requestMessagesLeft--
-        } else if (peerRead > 0) {
-            peerRead = event.seq
         }
         if (event.seq > read && canBeUnread(message)) {
             unread = minOf(unread + 1, MAX_UNREAD)

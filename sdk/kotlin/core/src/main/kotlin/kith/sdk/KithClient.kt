@@ -113,7 +113,7 @@ class KithClient private constructor(
     /** The chats, pinned first and then by latest message. Use [Chat.dialog] to separate archived chats, hidden chats and requests. */
     val chats: StateFlow<List<Chat>> = chatsState.asStateFlow()
 
-    /** The total of unread messages, except in muted, archived and hidden chats and in message requests. */
+    /** The total of unread messages, including message requests, but not muted, archived and hidden chats. */
     val unreadCount: StateFlow<Int> = unreadState.asStateFlow()
 
     /**
@@ -432,7 +432,7 @@ class KithClient private constructor(
     private fun countUnread() {
         val now = options.clock()
         unreadState.value = chats.value
-            .filter { !it.isRequest && it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
+            .filter { it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
             .sumOf { it.unread }
     }
 

@@ -4,10 +4,15 @@ import com.google.protobuf.ByteString
 import com.google.protobuf.MessageLite
 import kith.api.v1.Api
 import kith.api.v1.Content
+import kith.api.v1.CreatePollRequest
+import kith.api.v1.DeleteRequest
+import kith.api.v1.EditRequest
+import kith.api.v1.ForwardRequest
 import kith.api.v1.MarkReadRequest
 import kith.api.v1.MessageSent
 import kith.api.v1.Method
 import kith.api.v1.ReactRequest
+import kith.api.v1.RevokeRequest
 import kith.api.v1.SendRequest
 import kith.sdk.stored.StoredCommand
 import kith.sdk.stored.StoredUpload
@@ -88,7 +93,7 @@ class Outbox internal constructor(private val client: KithClient) {
 
     internal fun add(method: Method<*, *>, request: MessageLite, upload: StoredUpload? = null): String {
         if (method.requestIdField == 0) throw KithError("invalid", "${method.name} has no request_id, so it cannot be queued")
-        val encoded = EncodedRequest(method, request)
+        val encoded = EncodedRequest(method, withLastSeen(request))
         client.guard.checkCached(method.name, encoded.chatId)
         if (encoded.id in entries) throw KithError("conflict", "the outbox already has this request_id", "request_id_reused")
         val obsolete = when (request) {
@@ -187,11 +192,40 @@ class Outbox internal constructor(private val client: KithClient) {
             val sent = candidates?.find { it.seq !in ids && it.sender == client.userId && isSame(it.content, message.content) }
             if (sent != null) ids[sent.seq] = message.id else queued += message.copy(sender = client.userId)
         }
-        return log?.messages?.values.orEmpty().map { message -> ids[message.seq]?.let { message.copy(id = it) } ?: message } + queued
+        val cached = log?.messages?.values.orEmpty().map { message -> ids[message.seq]?.let { message.copy(id = it) } ?: message }
+        return withChanges(chatId, cached) + queued
     }
 
     /** Compares the parts of content that the server does not fill in. */
     private fun isSame(a: Content, b: Content) = a.typeCase == b.typeCase && a.plainText.text == b.plainText.text && a.fileRef == b.fileRef
+
+    /**
+     * Adds the user's read position to a new message. A request stays unchanged if the app has set the position or the request
+     * ID, because the server rejects a repeated ID with another request.
+     */
+    private fun withLastSeen(request: MessageLite): MessageLite = when {
+        request is SendRequest && request.lastSeenSeq == 0L && request.requestId.isEmpty() ->
+            request.toBuilder().setLastSeenSeq(lastSeen(request.conversationId)).build()
+        request is ForwardRequest && request.lastSeenSeq == 0L && request.requestId.isEmpty() ->
+            request.toBuilder().setLastSeenSeq(lastSeen(request.toConversationId)).build()
+        request is CreatePollRequest && request.lastSeenSeq == 0L && request.requestId.isEmpty() ->
+            request.toBuilder().setLastSeenSeq(lastSeen(request.conversationId)).build()
+        else -> request
+    }
+
+    private fun lastSeen(chatId: Long) = client.cache[chatId]?.dialog?.state?.read ?: client.threads[chatId]?.lastMarker ?: 0L
+
+    /** Applies the user's queued edits and deletions to a chat's messages. */
+    private fun withChanges(chatId: Long, messages: List<Message>): List<Message> {
+        val waiting = entries.values.filter { it.command.chatId == chatId && it.isWaiting }
+        val deleted = waiting.flatMap { it.deletedSeqs }.toSet()
+        val edits = waiting.mapNotNull { it.edit }.filter { it.hasContent() }.associate { it.seq to it.content }
+        return messages.filter { it.seq !in deleted }.map { message ->
+            edits[message.seq]?.let { message.copy(body = message.body.toBuilder().setContent(it).build()) } ?: message
+        }
+    }
+
+    private fun isReply(command: StoredCommand) = command.method == SEND && SendRequest.parseFrom(command.request).hasReply()
 
     private fun earlierMarkers(request: MarkReadRequest) = entries.filterValues {
         it.command.method == MARK_READ && it.command.chatId == request.conversationId &&
@@ -227,6 +261,9 @@ class Outbox internal constructor(private val client: KithClient) {
                     e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()
                     command.method == MARK_READ || command.method == MARK_THREAD_READ -> remove(command)
                     command.method == REACT && e.code == "not_found" -> remove(command) // The message was deleted.
+                    e.reason in TARGET_DELETED && isReply(entries[command.id]?.command ?: continue) -> update(command.id) {
+                        request = SendRequest.parseFrom(request).toBuilder().clearReply().build().toByteString() // Send it without the quote.
+                    }
                     else -> update(command.id) { error = e.toJson() }
                 }
             }
@@ -314,6 +351,12 @@ class Outbox internal constructor(private val client: KithClient) {
             if (!command.hasUpload()) null else if (command.firstSentAt == 0L) 0f else 1f,
         )
         val reaction = if (command.method == REACT) ReactRequest.parseFrom(command.request) else null
+        val edit = if (command.method == "Messages.Edit") EditRequest.parseFrom(command.request) else null
+        val deletedSeqs: List<Long> = when (command.method) {
+            "Messages.Revoke" -> listOf(RevokeRequest.parseFrom(command.request).seq)
+            "Messages.Delete" -> DeleteRequest.parseFrom(command.request).seqsList
+            else -> emptyList()
+        }
         val message = (if (command.method == SEND) SendRequest.parseFrom(command.request) else null)
             ?.takeUnless { it.content.custom.quiet }
             ?.let { MessageSent.newBuilder().setContent(it.content).setReplyTo(it.reply.seq).build() }
@@ -330,6 +373,7 @@ class Outbox internal constructor(private val client: KithClient) {
         /** How long to wait for a sent message's event before syncing. A large chat may send none. */
         private val EVENT_WAIT = 500.milliseconds
         private val CONNECTED = setOf(Status.SYNCING, Status.ONLINE)
+        private val TARGET_DELETED = setOf("message_revoked", "message_not_found")
         private const val SEND = "Messages.Send"
         private const val REACT = "Reactions.React"
         private const val MARK_READ = "Receipts.MarkRead"

@@ -82,7 +82,10 @@ internal class OpenedThread(private val client: KithClient, private val id: Long
 
     /** The events that have overtaken the subscribe reply, or null if no reply is expected. */
     private var early: MutableList<Event>? = null
-    private var lastMarker = 0L
+
+    /** The last read marker that was queued. */
+    var lastMarker = 0L
+        private set
 
     override fun prepare(request: SubscribeRequest.Builder) {
         early = ArrayList()

@@ -68,6 +68,27 @@ class KithClientTest {
     }
 
     @Test
+    fun queuedEditAndDeletionShowAtOnce() {
+        val storage = MemoryStorage()
+        var sent = emptyList<Message>()
+        test("ida", storage) { client ->
+            val chat = client.createGroup()
+            val messages = client.timeline(chat).messages
+            client.send(chat, "tpyo")
+            client.send(chat, "oops")
+            sent = messages.first { list -> list.count { it.seq != null } == 2 }
+        }
+        runBlocking {
+            val (first, second) = sent
+            val offline = KithClient.open(server.url, storage, getToken = { awaitCancellation() }, userId = "ida")
+            offline.edit(first.chatId, first.seq!!, "typo")
+            offline.delete(second.chatId, second.seq!!)
+            withTimeout(30_000) { offline.timeline(first.chatId).messages.first { list -> list.map { it.text } == listOf("typo") } }
+            offline.close()
+        }
+    }
+
+    @Test
     fun editingCaptionKeepsFile() = test("gus") { client ->
         val chat = client.createGroup()
         val messages = client.timeline(chat).messages
