@@ -216,7 +216,7 @@ test('with message requests, a buyer is limited until the backend accepts for th
   const guide = await backend(reader, (config) => config.replace('policy.message_requests = false', ''));
   const { conversation_id, send, seller, unread } = await contactSeller(guide);
   assert.equal((await send()).reason, 'message_request_limit_reached');
-  assert.equal(await unread(), 0);
+  await until(3, unread);
   await seller('Directs.Accept', { conversation_id });
   assert.equal((await send()).reason, undefined);
   await until(4, unread);
