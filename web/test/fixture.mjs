@@ -249,9 +249,10 @@ class Person {
     return this.server.call(this.token, method, request);
   }
 
-  /** says sends a message from another device. */
+  /** says sends a message from another device, on which the user has read the chat. */
   async says(conversation_id, text, more) {
-    return (await this.call('Messages.Send', { conversation_id, content: { text: { text } }, ...more })).seq;
+    const request = { conversation_id, content: { text: { text } }, last_seen_seq: Number.MAX_SAFE_INTEGER, ...more };
+    return (await this.call('Messages.Send', request)).seq;
   }
 
   /** dialog fetches a conversation from the first page of the user's chat list. */

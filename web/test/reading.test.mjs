@@ -200,7 +200,7 @@ browserTest('a group message is marked as read when a member reads it, not when 
   await ann.opens('Club');
   await ann.writes('Anyone?');
   await ann.log.getByText('sent', { exact: true }).waitFor();
-  const seq = await bob.says(club, 'Scheduled yesterday');
+  const seq = await bob.says(club, 'Scheduled yesterday', { last_seen_seq: 0 });
   await ann.sees('Scheduled yesterday');
   assert.equal(await ann.log.getByText('read', { exact: true }).count(), 0);
   await bob.call('Receipts.MarkRead', { conversation_id: club, seq });
