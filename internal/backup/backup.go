@@ -39,7 +39,7 @@ type Info struct {
 	Name   string    `json:"name"`
 	At     time.Time `json:"at"`      // start time
 	Store  string    `json:"store"`   // store ID, shared by cluster nodes and restored copies
-	Named  bool      `json:"named"`   // named by the operator; named backups never expire
+	Named  bool      `json:"named"`   // named by the operator; Config.Keep does not count it
 	Parts  int64     `json:"parts"`   // number of files, excluding the manifest
 	Bytes  int64     `json:"bytes"`   // total size, excluding the manifest
 	TookMs int64     `json:"took_ms"` // includes the upload

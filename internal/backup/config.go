@@ -19,10 +19,10 @@ type Config struct {
 	// Dir is the backup directory, which should be on a different disk from the data. With S3, it is only
 	// used to stage uploads. Default: <data_dir>/backups.
 	Dir string `toml:"dir"`
-	// Keep is the number of backups to retain. Named backups are neither counted nor deleted. Default 7.
+	// Keep is the number of backups to retain. Named backups are not counted. Default 7.
 	Keep int `toml:"keep"`
 	// MaxAge is the age at which a backup is deleted, which limits how long erased data survives.
-	// Named backups and the newest good backup are exempt. Default 30d.
+	// It also applies to named backups. The newest good backup is exempt. Default 30d.
 	MaxAge time.Duration `toml:"max_age"`
 	// S3 configures a bucket to store backups in, instead of the backup directory.
 	S3 objects.S3Config `toml:"s3"`

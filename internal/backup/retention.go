@@ -19,7 +19,7 @@ func LastSuccess(all []Info, store string, now time.Time) time.Time {
 
 // Expired returns a store's backups that exceed Keep or MaxAge. all must be sorted newest first.
 //
-// It always keeps named backups, the newest undamaged backup, and the newest backup with no lost files.
+// It always keeps the newest undamaged backup, and the newest backup with no lost files. Keep ignores named backups.
 // onPeer is the time of the newest backup held only by another node, or zero. That backup is assumed to be
 // good, so that a former leader's last backup eventually expires.
 func (c Config) Expired(all []Info, store string, now, onPeer time.Time) (expired []Info) {
@@ -34,9 +34,10 @@ func (c Config) Expired(all []Info, store string, now, onPeer time.Time) (expire
 		needed := (!b.Damaged && !haveUndamaged || complete && !haveComplete) && !onPeer.After(b.At)
 		haveUndamaged = haveUndamaged || !b.Damaged
 		haveComplete = haveComplete || complete
+		isRecent := now.Sub(b.At) <= c.MaxAge
 		switch {
-		case b.Named:
-		case needed, kept < c.Keep && now.Sub(b.At) <= c.MaxAge:
+		case b.Named && (needed || isRecent):
+		case needed, kept < c.Keep && isRecent:
 			kept++
 		default:
 			expired = append(expired, b)

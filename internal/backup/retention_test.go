@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestExpired_SparesNamedAndLastGoodBackups(t *testing.T) {
+func TestExpired_SparesRecentNamedAndLastGoodBackups(t *testing.T) {
 	now := time.Now()
 	config := Config{Keep: 2, MaxAge: 30 * time.Hour}
 	// Each backup is written as its age in hours, optionally followed by a property, as in "1,named".
@@ -20,7 +20,9 @@ func TestExpired_SparesNamedAndLastGoodBackups(t *testing.T) {
 		{backups: "40 41", want: "41"},
 		{backups: "40 41", want: "40 41", onPeer: now},
 		{backups: "1 2", onPeer: now},
-		{backups: "1,named 2 3 99,named"},
+		{backups: "1,named 2 3 29,named 31,named", want: "31,named"},
+		{backups: "40,named 41,named", want: "41,named"},
+		{backups: "1,damaged 40,named"},
 		{backups: "1,other 2,other 40 50,other"},
 		{backups: "1,damaged 2,damaged 40 41", want: "41"},
 		{backups: "1,lost 2,lost 3,lost 40 41", want: "3,lost 41"},

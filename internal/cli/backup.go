@@ -33,7 +33,7 @@ func (BackupsCmd) Help() string { return BackupCmd{}.Help() }
 type BackupCmd struct {
 	AdminFlags
 
-	Name string `arg:"" optional:"" help:"Backup name. Named backups never expire. Default: the current UTC time."`
+	Name string `arg:"" optional:"" help:"Backup name. A named backup does not count toward backup.keep, but expires after backup.max_age. Default: the current UTC time."`
 	JSON bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
@@ -42,7 +42,7 @@ func (BackupCmd) Help() string {
 	return `Examples:
 
   kith backup                   # expires according to backup.keep and backup.max_age
-  kith backup before-upgrade    # stays until you delete it
+  kith backup before-upgrade    # expires only after backup.max_age
   kith backup list
 
 The server stays online and writes the backup to backup.s3 or backup.dir. To back up automatically, set
@@ -65,7 +65,11 @@ func (c *BackupCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, done)
 	}
-	_, err := fmt.Fprintf(out, "backed up to %s in %d ms\n%s%s", done.Dir, done.TookMs, backupFilesText(done.Files), reminderText(done.KeyReminder))
+	text := backupFilesText(done.Files)
+	if c.Name != "" {
+		text += "It is deleted after backup.max_age, unless it is then the newest good backup.\n"
+	}
+	_, err := fmt.Fprintf(out, "backed up to %s in %d ms\n%s%s", done.Dir, done.TookMs, text, reminderText(done.KeyReminder))
 	return err
 }
 
@@ -141,7 +145,7 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 		case b.LostFiles > 0:
 			note = "missing " + uploadedFiles(b.LostFiles)
 		case b.Named:
-			note = "never expires"
+			note = "kept for backup.max_age"
 		}
 		uploaded, sets := describeSets(b.Sets)
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%.8s\t%s\n", printable(b.Location), b.At.Format(time.DateTime),

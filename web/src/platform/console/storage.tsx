@@ -154,7 +154,7 @@ export function Backups() {
   return (
     <Page
       title="Backups"
-      description="Backups don’t include the encryption key or the configuration, so save those separately. Named backups never expire."
+      description="Backups don’t include the encryption key or the configuration, so save those separately. Every backup but the newest good one is deleted after backup.max_age."
       query={query}
     >
       {({ destination, schedule, last, next, error, total, backups }) => (
