@@ -209,7 +209,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 		return nil
 	case !author:
 		return errRevokeRequiresAuthorOrAdmin
-	case conversation.HasPerReaderVisibility(tx): // Posts and comments stay discoverable, so authors can always delete them.
+	case conversation.HasPerReaderVisibility(tx) && !conversation.IsGroupThread(tx): // Posts and comments stay discoverable, so authors can always delete them.
 		return nil
 	}
 	return checkRevokeWindow(tx, message)
