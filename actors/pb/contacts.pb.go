@@ -420,9 +420,12 @@ type ImportContactsRequest struct {
 	Contacts  []*PhoneContact        `protobuf:"bytes,2,rep,name=contacts,proto3" json:"contacts,omitempty"` // At most 500.
 	// The country calling code for numbers without a plus sign, such as 49. If zero, those numbers are
 	// skipped.
-	CallingCode   uint32 `protobuf:"varint,3,opt,name=calling_code,json=callingCode,proto3" json:"calling_code,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CallingCode uint32 `protobuf:"varint,3,opt,name=calling_code,json=callingCode,proto3" json:"calling_code,omitempty"`
+	// Up to 50 numbers to delete from the address book, with the contacts that were added from them. A number that is
+	// unknown, or is also in `contacts`, is ignored.
+	RemovedNumbers []string `protobuf:"bytes,4,rep,name=removed_numbers,json=removedNumbers,proto3" json:"removed_numbers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ImportContactsRequest) Reset() {
@@ -474,6 +477,13 @@ func (x *ImportContactsRequest) GetCallingCode() uint32 {
 		return x.CallingCode
 	}
 	return 0
+}
+
+func (x *ImportContactsRequest) GetRemovedNumbers() []string {
+	if x != nil {
+		return x.RemovedNumbers
+	}
+	return nil
 }
 
 type PhoneContact struct {
@@ -1260,6 +1270,94 @@ func (*UnlinkContactResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{25}
 }
 
+type DropUnlistedContactsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Users         []uint64               `protobuf:"varint,1,rep,packed,name=users,proto3" json:"users,omitempty"` // User numbers.
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`         // The last entry that was examined.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropUnlistedContactsRequest) Reset() {
+	*x = DropUnlistedContactsRequest{}
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropUnlistedContactsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropUnlistedContactsRequest) ProtoMessage() {}
+
+func (x *DropUnlistedContactsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropUnlistedContactsRequest.ProtoReflect.Descriptor instead.
+func (*DropUnlistedContactsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *DropUnlistedContactsRequest) GetUsers() []uint64 {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *DropUnlistedContactsRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+type DropUnlistedContactsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropUnlistedContactsResponse) Reset() {
+	*x = DropUnlistedContactsResponse{}
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropUnlistedContactsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropUnlistedContactsResponse) ProtoMessage() {}
+
+func (x *DropUnlistedContactsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropUnlistedContactsResponse.ProtoReflect.Descriptor instead.
+func (*DropUnlistedContactsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{27}
+}
+
 type FindNumberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -1270,7 +1368,7 @@ type FindNumberRequest struct {
 
 func (x *FindNumberRequest) Reset() {
 	*x = FindNumberRequest{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1380,7 @@ func (x *FindNumberRequest) String() string {
 func (*FindNumberRequest) ProtoMessage() {}
 
 func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1393,7 @@ func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberRequest.ProtoReflect.Descriptor instead.
 func (*FindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FindNumberRequest) GetNumber() string {
@@ -1322,7 +1420,7 @@ type FindNumberResponse struct {
 
 func (x *FindNumberResponse) Reset() {
 	*x = FindNumberResponse{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1432,7 @@ func (x *FindNumberResponse) String() string {
 func (*FindNumberResponse) ProtoMessage() {}
 
 func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1445,7 @@ func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberResponse.ProtoReflect.Descriptor instead.
 func (*FindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FindNumberResponse) GetUserId() string {
@@ -1374,7 +1472,7 @@ type MayFindNumberRequest struct {
 
 func (x *MayFindNumberRequest) Reset() {
 	*x = MayFindNumberRequest{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[28]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1484,7 @@ func (x *MayFindNumberRequest) String() string {
 func (*MayFindNumberRequest) ProtoMessage() {}
 
 func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[28]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1497,7 @@ func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberRequest.ProtoReflect.Descriptor instead.
 func (*MayFindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MayFindNumberRequest) GetUserId() string {
@@ -1426,7 +1524,7 @@ type MayFindNumberResponse struct {
 
 func (x *MayFindNumberResponse) Reset() {
 	*x = MayFindNumberResponse{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[29]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1536,7 @@ func (x *MayFindNumberResponse) String() string {
 func (*MayFindNumberResponse) ProtoMessage() {}
 
 func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[29]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1549,7 @@ func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberResponse.ProtoReflect.Descriptor instead.
 func (*MayFindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MayFindNumberResponse) GetYes() bool {
@@ -1479,7 +1577,7 @@ type ClaimNumberRequest struct {
 
 func (x *ClaimNumberRequest) Reset() {
 	*x = ClaimNumberRequest{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[30]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1589,7 @@ func (x *ClaimNumberRequest) String() string {
 func (*ClaimNumberRequest) ProtoMessage() {}
 
 func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[30]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1602,7 @@ func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNumberRequest.ProtoReflect.Descriptor instead.
 func (*ClaimNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ClaimNumberRequest) GetNumber() string {
@@ -1536,7 +1634,7 @@ type ClaimNumberResponse struct {
 
 func (x *ClaimNumberResponse) Reset() {
 	*x = ClaimNumberResponse{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[31]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1646,7 @@ func (x *ClaimNumberResponse) String() string {
 func (*ClaimNumberResponse) ProtoMessage() {}
 
 func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[31]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1659,7 @@ func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNumberResponse.ProtoReflect.Descriptor instead.
 func (*ClaimNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{33}
 }
 
 type NumberLostRequest struct {
@@ -1574,7 +1672,7 @@ type NumberLostRequest struct {
 
 func (x *NumberLostRequest) Reset() {
 	*x = NumberLostRequest{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[32]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1684,7 @@ func (x *NumberLostRequest) String() string {
 func (*NumberLostRequest) ProtoMessage() {}
 
 func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[32]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,7 +1697,7 @@ func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberLostRequest.ProtoReflect.Descriptor instead.
 func (*NumberLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NumberLostRequest) GetNumber() string {
@@ -1624,7 +1722,7 @@ type NumberLostResponse struct {
 
 func (x *NumberLostResponse) Reset() {
 	*x = NumberLostResponse{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[33]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1734,7 @@ func (x *NumberLostResponse) String() string {
 func (*NumberLostResponse) ProtoMessage() {}
 
 func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[33]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1747,7 @@ func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberLostResponse.ProtoReflect.Descriptor instead.
 func (*NumberLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{35}
 }
 
 // ContactChanged is sent to a user's devices when a contact is added, renamed or removed. Refetch the
@@ -1663,7 +1761,7 @@ type ContactChanged struct {
 
 func (x *ContactChanged) Reset() {
 	*x = ContactChanged{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[34]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1773,7 @@ func (x *ContactChanged) String() string {
 func (*ContactChanged) ProtoMessage() {}
 
 func (x *ContactChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[34]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1786,7 @@ func (x *ContactChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactChanged.ProtoReflect.Descriptor instead.
 func (*ContactChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ContactChanged) GetUserId() string {
@@ -1713,7 +1811,7 @@ type ContactBook struct {
 
 func (x *ContactBook) Reset() {
 	*x = ContactBook{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[35]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1823,7 @@ func (x *ContactBook) String() string {
 func (*ContactBook) ProtoMessage() {}
 
 func (x *ContactBook) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[35]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1836,7 @@ func (x *ContactBook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactBook.ProtoReflect.Descriptor instead.
 func (*ContactBook) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ContactBook) GetContacts() uint32 {
@@ -1794,7 +1892,7 @@ type OwnNumber struct {
 
 func (x *OwnNumber) Reset() {
 	*x = OwnNumber{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[36]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1806,7 +1904,7 @@ func (x *OwnNumber) String() string {
 func (*OwnNumber) ProtoMessage() {}
 
 func (x *OwnNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[36]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1819,7 +1917,7 @@ func (x *OwnNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnNumber.ProtoReflect.Descriptor instead.
 func (*OwnNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OwnNumber) GetNumber() string {
@@ -1848,7 +1946,7 @@ type NumberHolder struct {
 
 func (x *NumberHolder) Reset() {
 	*x = NumberHolder{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[37]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1958,7 @@ func (x *NumberHolder) String() string {
 func (*NumberHolder) ProtoMessage() {}
 
 func (x *NumberHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[37]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1971,7 @@ func (x *NumberHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberHolder.ProtoReflect.Descriptor instead.
 func (*NumberHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NumberHolder) GetUserId() string {
@@ -1907,7 +2005,7 @@ type ImportCount struct {
 
 func (x *ImportCount) Reset() {
 	*x = ImportCount{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[38]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2017,7 @@ func (x *ImportCount) String() string {
 func (*ImportCount) ProtoMessage() {}
 
 func (x *ImportCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[38]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2030,7 @@ func (x *ImportCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCount.ProtoReflect.Descriptor instead.
 func (*ImportCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ImportCount) GetCount() int32 {
@@ -1955,7 +2053,7 @@ type ImportedContact struct {
 
 func (x *ImportedContact) Reset() {
 	*x = ImportedContact{}
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[39]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +2065,7 @@ func (x *ImportedContact) String() string {
 func (*ImportedContact) ProtoMessage() {}
 
 func (x *ImportedContact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[39]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +2078,7 @@ func (x *ImportedContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedContact.ProtoReflect.Descriptor instead.
 func (*ImportedContact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ImportedContact) GetFirstName() string {
@@ -2039,12 +2137,13 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"a\n" +
 	"\x14ListContactsResponse\x121\n" +
 	"\bcontacts\x18\x01 \x03(\v2\x15.kith.v1.SavedContactR\bcontacts\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x92\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xc1\x01\n" +
 	"\x15ImportContactsRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x127\n" +
 	"\bcontacts\x18\x02 \x03(\v2\x15.kith.v1.PhoneContactB\x04\xb8\xb5\x18\x03R\bcontacts\x12!\n" +
-	"\fcalling_code\x18\x03 \x01(\rR\vcallingCode\"m\n" +
+	"\fcalling_code\x18\x03 \x01(\rR\vcallingCode\x12-\n" +
+	"\x0fremoved_numbers\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x03R\x0eremovedNumbers\"m\n" +
 	"\fPhoneContact\x12!\n" +
 	"\fphone_number\x18\x01 \x01(\tR\vphoneNumber\x12\x1d\n" +
 	"\n" +
@@ -2085,7 +2184,11 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"\x14UnlinkContactRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\"\x17\n" +
-	"\x15UnlinkContactResponse\"J\n" +
+	"\x15UnlinkContactResponse\"I\n" +
+	"\x1bDropUnlistedContactsRequest\x12\x14\n" +
+	"\x05users\x18\x01 \x03(\x04R\x05users\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"\x1e\n" +
+	"\x1cDropUnlistedContactsResponse\"J\n" +
 	"\x11FindNumberRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x1d\n" +
 	"\n" +
@@ -2134,7 +2237,7 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x95\v\n" +
+	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x80\f\n" +
 	"\bContacts\x12K\n" +
 	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
 	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +
@@ -2148,7 +2251,8 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"\x0fGetImportCounts\x12\x1f.kith.v1.GetImportCountsRequest\x1a .kith.v1.GetImportCountsResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06LookUp\x12\x1d.kith.v1.LookUpNumbersRequest\x1a\x1e.kith.v1.LookUpNumbersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
-	"\x06Unlink\x12\x1d.kith.v1.UnlinkContactRequest\x1a\x1e.kith.v1.UnlinkContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
+	"\x06Unlink\x12\x1d.kith.v1.UnlinkContactRequest\x1a\x1e.kith.v1.UnlinkContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12i\n" +
+	"\fDropUnlisted\x12$.kith.v1.DropUnlistedContactsRequest\x1a%.kith.v1.DropUnlistedContactsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Clear\x12\x1d.kith.v1.ClearContactsRequest\x1a\x1e.kith.v1.ClearContactsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12V\n" +
 	"\x04Find\x12\x1a.kith.v1.FindNumberRequest\x1a\x1b.kith.v1.FindNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12`\n" +
@@ -2173,52 +2277,54 @@ func file_actors_feature_users_contacts_contacts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_users_contacts_contacts_proto_rawDescData
 }
 
-var file_actors_feature_users_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_actors_feature_users_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_users_contacts_contacts_proto_goTypes = []any{
-	(*OwnsNumberRequest)(nil),       // 0: kith.v1.OwnsNumberRequest
-	(*OwnsNumberResponse)(nil),      // 1: kith.v1.OwnsNumberResponse
-	(*SaveContactRequest)(nil),      // 2: kith.v1.SaveContactRequest
-	(*SaveContactResponse)(nil),     // 3: kith.v1.SaveContactResponse
-	(*RemoveContactRequest)(nil),    // 4: kith.v1.RemoveContactRequest
-	(*RemoveContactResponse)(nil),   // 5: kith.v1.RemoveContactResponse
-	(*ListContactsRequest)(nil),     // 6: kith.v1.ListContactsRequest
-	(*ListContactsResponse)(nil),    // 7: kith.v1.ListContactsResponse
-	(*ImportContactsRequest)(nil),   // 8: kith.v1.ImportContactsRequest
-	(*PhoneContact)(nil),            // 9: kith.v1.PhoneContact
-	(*ImportContactsResponse)(nil),  // 10: kith.v1.ImportContactsResponse
-	(*ForgetContactsRequest)(nil),   // 11: kith.v1.ForgetContactsRequest
-	(*ForgetContactsResponse)(nil),  // 12: kith.v1.ForgetContactsResponse
-	(*ListInvitableRequest)(nil),    // 13: kith.v1.ListInvitableRequest
-	(*ListInvitableResponse)(nil),   // 14: kith.v1.ListInvitableResponse
-	(*InvitableContact)(nil),        // 15: kith.v1.InvitableContact
-	(*CountImportsRequest)(nil),     // 16: kith.v1.CountImportsRequest
-	(*CountImportsResponse)(nil),    // 17: kith.v1.CountImportsResponse
-	(*GetImportCountsRequest)(nil),  // 18: kith.v1.GetImportCountsRequest
-	(*GetImportCountsResponse)(nil), // 19: kith.v1.GetImportCountsResponse
-	(*LookUpNumbersRequest)(nil),    // 20: kith.v1.LookUpNumbersRequest
-	(*LookUpNumbersResponse)(nil),   // 21: kith.v1.LookUpNumbersResponse
-	(*ClearContactsRequest)(nil),    // 22: kith.v1.ClearContactsRequest
-	(*ClearContactsResponse)(nil),   // 23: kith.v1.ClearContactsResponse
-	(*UnlinkContactRequest)(nil),    // 24: kith.v1.UnlinkContactRequest
-	(*UnlinkContactResponse)(nil),   // 25: kith.v1.UnlinkContactResponse
-	(*FindNumberRequest)(nil),       // 26: kith.v1.FindNumberRequest
-	(*FindNumberResponse)(nil),      // 27: kith.v1.FindNumberResponse
-	(*MayFindNumberRequest)(nil),    // 28: kith.v1.MayFindNumberRequest
-	(*MayFindNumberResponse)(nil),   // 29: kith.v1.MayFindNumberResponse
-	(*ClaimNumberRequest)(nil),      // 30: kith.v1.ClaimNumberRequest
-	(*ClaimNumberResponse)(nil),     // 31: kith.v1.ClaimNumberResponse
-	(*NumberLostRequest)(nil),       // 32: kith.v1.NumberLostRequest
-	(*NumberLostResponse)(nil),      // 33: kith.v1.NumberLostResponse
-	(*ContactChanged)(nil),          // 34: kith.v1.ContactChanged
-	(*ContactBook)(nil),             // 35: kith.v1.ContactBook
-	(*OwnNumber)(nil),               // 36: kith.v1.OwnNumber
-	(*NumberHolder)(nil),            // 37: kith.v1.NumberHolder
-	(*ImportCount)(nil),             // 38: kith.v1.ImportCount
-	(*ImportedContact)(nil),         // 39: kith.v1.ImportedContact
-	(*SavedContact)(nil),            // 40: kith.v1.SavedContact
+	(*OwnsNumberRequest)(nil),            // 0: kith.v1.OwnsNumberRequest
+	(*OwnsNumberResponse)(nil),           // 1: kith.v1.OwnsNumberResponse
+	(*SaveContactRequest)(nil),           // 2: kith.v1.SaveContactRequest
+	(*SaveContactResponse)(nil),          // 3: kith.v1.SaveContactResponse
+	(*RemoveContactRequest)(nil),         // 4: kith.v1.RemoveContactRequest
+	(*RemoveContactResponse)(nil),        // 5: kith.v1.RemoveContactResponse
+	(*ListContactsRequest)(nil),          // 6: kith.v1.ListContactsRequest
+	(*ListContactsResponse)(nil),         // 7: kith.v1.ListContactsResponse
+	(*ImportContactsRequest)(nil),        // 8: kith.v1.ImportContactsRequest
+	(*PhoneContact)(nil),                 // 9: kith.v1.PhoneContact
+	(*ImportContactsResponse)(nil),       // 10: kith.v1.ImportContactsResponse
+	(*ForgetContactsRequest)(nil),        // 11: kith.v1.ForgetContactsRequest
+	(*ForgetContactsResponse)(nil),       // 12: kith.v1.ForgetContactsResponse
+	(*ListInvitableRequest)(nil),         // 13: kith.v1.ListInvitableRequest
+	(*ListInvitableResponse)(nil),        // 14: kith.v1.ListInvitableResponse
+	(*InvitableContact)(nil),             // 15: kith.v1.InvitableContact
+	(*CountImportsRequest)(nil),          // 16: kith.v1.CountImportsRequest
+	(*CountImportsResponse)(nil),         // 17: kith.v1.CountImportsResponse
+	(*GetImportCountsRequest)(nil),       // 18: kith.v1.GetImportCountsRequest
+	(*GetImportCountsResponse)(nil),      // 19: kith.v1.GetImportCountsResponse
+	(*LookUpNumbersRequest)(nil),         // 20: kith.v1.LookUpNumbersRequest
+	(*LookUpNumbersResponse)(nil),        // 21: kith.v1.LookUpNumbersResponse
+	(*ClearContactsRequest)(nil),         // 22: kith.v1.ClearContactsRequest
+	(*ClearContactsResponse)(nil),        // 23: kith.v1.ClearContactsResponse
+	(*UnlinkContactRequest)(nil),         // 24: kith.v1.UnlinkContactRequest
+	(*UnlinkContactResponse)(nil),        // 25: kith.v1.UnlinkContactResponse
+	(*DropUnlistedContactsRequest)(nil),  // 26: kith.v1.DropUnlistedContactsRequest
+	(*DropUnlistedContactsResponse)(nil), // 27: kith.v1.DropUnlistedContactsResponse
+	(*FindNumberRequest)(nil),            // 28: kith.v1.FindNumberRequest
+	(*FindNumberResponse)(nil),           // 29: kith.v1.FindNumberResponse
+	(*MayFindNumberRequest)(nil),         // 30: kith.v1.MayFindNumberRequest
+	(*MayFindNumberResponse)(nil),        // 31: kith.v1.MayFindNumberResponse
+	(*ClaimNumberRequest)(nil),           // 32: kith.v1.ClaimNumberRequest
+	(*ClaimNumberResponse)(nil),          // 33: kith.v1.ClaimNumberResponse
+	(*NumberLostRequest)(nil),            // 34: kith.v1.NumberLostRequest
+	(*NumberLostResponse)(nil),           // 35: kith.v1.NumberLostResponse
+	(*ContactChanged)(nil),               // 36: kith.v1.ContactChanged
+	(*ContactBook)(nil),                  // 37: kith.v1.ContactBook
+	(*OwnNumber)(nil),                    // 38: kith.v1.OwnNumber
+	(*NumberHolder)(nil),                 // 39: kith.v1.NumberHolder
+	(*ImportCount)(nil),                  // 40: kith.v1.ImportCount
+	(*ImportedContact)(nil),              // 41: kith.v1.ImportedContact
+	(*SavedContact)(nil),                 // 42: kith.v1.SavedContact
 }
 var file_actors_feature_users_contacts_contacts_proto_depIdxs = []int32{
-	40, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
+	42, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
 	9,  // 1: kith.v1.ImportContactsRequest.contacts:type_name -> kith.v1.PhoneContact
 	15, // 2: kith.v1.ListInvitableResponse.contacts:type_name -> kith.v1.InvitableContact
 	2,  // 3: kith.v1.Contacts.Save:input_type -> kith.v1.SaveContactRequest
@@ -2231,30 +2337,32 @@ var file_actors_feature_users_contacts_contacts_proto_depIdxs = []int32{
 	18, // 10: kith.v1.Contacts.GetImportCounts:input_type -> kith.v1.GetImportCountsRequest
 	20, // 11: kith.v1.Contacts.LookUp:input_type -> kith.v1.LookUpNumbersRequest
 	24, // 12: kith.v1.Contacts.Unlink:input_type -> kith.v1.UnlinkContactRequest
-	22, // 13: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
-	26, // 14: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
-	28, // 15: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
-	30, // 16: kith.v1.Contacts.ClaimNumber:input_type -> kith.v1.ClaimNumberRequest
-	32, // 17: kith.v1.Contacts.NumberLost:input_type -> kith.v1.NumberLostRequest
-	0,  // 18: kith.v1.Contacts.OwnsNumber:input_type -> kith.v1.OwnsNumberRequest
-	3,  // 19: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
-	5,  // 20: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
-	7,  // 21: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
-	10, // 22: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
-	12, // 23: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
-	14, // 24: kith.v1.Contacts.ListInvitable:output_type -> kith.v1.ListInvitableResponse
-	17, // 25: kith.v1.Contacts.CountImports:output_type -> kith.v1.CountImportsResponse
-	19, // 26: kith.v1.Contacts.GetImportCounts:output_type -> kith.v1.GetImportCountsResponse
-	21, // 27: kith.v1.Contacts.LookUp:output_type -> kith.v1.LookUpNumbersResponse
-	25, // 28: kith.v1.Contacts.Unlink:output_type -> kith.v1.UnlinkContactResponse
-	23, // 29: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
-	27, // 30: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
-	29, // 31: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
-	31, // 32: kith.v1.Contacts.ClaimNumber:output_type -> kith.v1.ClaimNumberResponse
-	33, // 33: kith.v1.Contacts.NumberLost:output_type -> kith.v1.NumberLostResponse
-	1,  // 34: kith.v1.Contacts.OwnsNumber:output_type -> kith.v1.OwnsNumberResponse
-	19, // [19:35] is the sub-list for method output_type
-	3,  // [3:19] is the sub-list for method input_type
+	26, // 13: kith.v1.Contacts.DropUnlisted:input_type -> kith.v1.DropUnlistedContactsRequest
+	22, // 14: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
+	28, // 15: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
+	30, // 16: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
+	32, // 17: kith.v1.Contacts.ClaimNumber:input_type -> kith.v1.ClaimNumberRequest
+	34, // 18: kith.v1.Contacts.NumberLost:input_type -> kith.v1.NumberLostRequest
+	0,  // 19: kith.v1.Contacts.OwnsNumber:input_type -> kith.v1.OwnsNumberRequest
+	3,  // 20: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
+	5,  // 21: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
+	7,  // 22: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
+	10, // 23: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
+	12, // 24: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
+	14, // 25: kith.v1.Contacts.ListInvitable:output_type -> kith.v1.ListInvitableResponse
+	17, // 26: kith.v1.Contacts.CountImports:output_type -> kith.v1.CountImportsResponse
+	19, // 27: kith.v1.Contacts.GetImportCounts:output_type -> kith.v1.GetImportCountsResponse
+	21, // 28: kith.v1.Contacts.LookUp:output_type -> kith.v1.LookUpNumbersResponse
+	25, // 29: kith.v1.Contacts.Unlink:output_type -> kith.v1.UnlinkContactResponse
+	27, // 30: kith.v1.Contacts.DropUnlisted:output_type -> kith.v1.DropUnlistedContactsResponse
+	23, // 31: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
+	29, // 32: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
+	31, // 33: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
+	33, // 34: kith.v1.Contacts.ClaimNumber:output_type -> kith.v1.ClaimNumberResponse
+	35, // 35: kith.v1.Contacts.NumberLost:output_type -> kith.v1.NumberLostResponse
+	1,  // 36: kith.v1.Contacts.OwnsNumber:output_type -> kith.v1.OwnsNumberResponse
+	20, // [20:37] is the sub-list for method output_type
+	3,  // [3:20] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -2273,7 +2381,7 @@ func file_actors_feature_users_contacts_contacts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_contacts_contacts_proto_rawDesc), len(file_actors_feature_users_contacts_contacts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

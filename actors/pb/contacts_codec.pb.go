@@ -255,6 +255,26 @@ func (m *UnlinkContactResponse) CloneVT() *UnlinkContactResponse {
 	return ProtoClone(m).(*UnlinkContactResponse)
 }
 
+func (m *DropUnlistedContactsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DropUnlistedContactsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DropUnlistedContactsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DropUnlistedContactsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DropUnlistedContactsRequest) CloneVT() *DropUnlistedContactsRequest {
+	return ProtoClone(m).(*DropUnlistedContactsRequest)
+}
+
+func (m *DropUnlistedContactsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DropUnlistedContactsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DropUnlistedContactsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DropUnlistedContactsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DropUnlistedContactsResponse) CloneVT() *DropUnlistedContactsResponse {
+	return ProtoClone(m).(*DropUnlistedContactsResponse)
+}
+
 func (m *FindNumberRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *FindNumberRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *FindNumberRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -30,6 +30,7 @@ const (
 	AccountNoticeRequest_AD_REFUND           AccountNoticeRequest_Kind = 3
 	AccountNoticeRequest_SUBSCRIPTION_REFUND AccountNoticeRequest_Kind = 4 // The server has canceled a subscription. `returned` can be zero.
 	AccountNoticeRequest_PURCHASE_REFUND     AccountNoticeRequest_Kind = 5
+	AccountNoticeRequest_UNSENT              AccountNoticeRequest_Kind = 6 // The message that the user scheduled for `at` was not sent.
 )
 
 // Enum value maps for AccountNoticeRequest_Kind.
@@ -41,6 +42,7 @@ var (
 		3: "AD_REFUND",
 		4: "SUBSCRIPTION_REFUND",
 		5: "PURCHASE_REFUND",
+		6: "UNSENT",
 	}
 	AccountNoticeRequest_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":    0,
@@ -49,6 +51,7 @@ var (
 		"AD_REFUND":           3,
 		"SUBSCRIPTION_REFUND": 4,
 		"PURCHASE_REFUND":     5,
+		"UNSENT":              6,
 	}
 )
 
@@ -2652,7 +2655,7 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
 	"\x04text\x18\x03 \x01(\v2\r.kith.v1.TextR\x04text\x12\x1a\n" +
 	"\bsecurity\x18\x04 \x01(\bR\bsecurity\x126\n" +
-	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xdd\x02\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xea\x02\n" +
 	"\x14AccountNoticeRequest\x126\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x17\n" +
@@ -2660,7 +2663,7 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\acase_id\x18\x04 \x01(\x04R\x06caseId\x12\x18\n" +
 	"\acharged\x18\x05 \x01(\x12R\acharged\x12\x1a\n" +
 	"\breturned\x18\x06 \x01(\x12R\breturned\x12\x1a\n" +
-	"\bcurrency\x18\a \x01(\tR\bcurrency\"y\n" +
+	"\bcurrency\x18\a \x01(\tR\bcurrency\"\x85\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -2669,7 +2672,9 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"DISCLOSURE\x10\x02\x12\r\n" +
 	"\tAD_REFUND\x10\x03\x12\x17\n" +
 	"\x13SUBSCRIPTION_REFUND\x10\x04\x12\x13\n" +
-	"\x0fPURCHASE_REFUND\x10\x05\"x\n" +
+	"\x0fPURCHASE_REFUND\x10\x05\x12\n" +
+	"\n" +
+	"\x06UNSENT\x10\x06\"x\n" +
 	"\x1aStoreSecurityNoticeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x126\n" +

@@ -748,7 +748,7 @@ type ScheduledItem struct {
 	// Whether the message predates an account recovery. It is not sent unless the caller confirms it with
 	// ChangeScheduled.
 	Stopped bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
-	// Whether sending failed. The message is deleted 7 days later unless it is rescheduled.
+	// Whether sending failed. The message stays until it is canceled or rescheduled.
 	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
 	Silent        bool `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"` // Whether the recipients are notified without a sound.
 	unknownFields protoimpl.UnknownFields
@@ -1404,17 +1404,18 @@ func (x *RetentionPeriod) GetTimed() bool {
 
 // A ScheduledMessage is a message that has not been sent yet.
 type ScheduledMessage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
-	Reply         *Reply                 `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, as is changed_at.
-	ChangedAt     int64                  `protobuf:"varint,4,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
-	ChangedBy     string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device that made the last change.
-	Leaving       bool                   `protobuf:"varint,6,opt,name=leaving,proto3" json:"leaving,omitempty"`                     // Set during sending, when the message is neither listed nor editable.
-	Refused       bool                   `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
-	WithoutSound  bool                   `protobuf:"varint,8,opt,name=without_sound,json=withoutSound,proto3" json:"without_sound,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Content         *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
+	Reply           *Reply                 `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
+	At              int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, as is changed_at.
+	ChangedAt       int64                  `protobuf:"varint,4,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
+	ChangedBy       string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device that made the last change.
+	Leaving         bool                   `protobuf:"varint,6,opt,name=leaving,proto3" json:"leaving,omitempty"`                     // Set during sending, when the message is neither listed nor editable.
+	Refused         bool                   `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
+	WithoutSound    bool                   `protobuf:"varint,8,opt,name=without_sound,json=withoutSound,proto3" json:"without_sound,omitempty"`
+	RecipientErased bool                   `protobuf:"varint,9,opt,name=recipient_erased,json=recipientErased,proto3" json:"recipient_erased,omitempty"` // The other user of the direct conversation was erased, so the message can never be sent.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ScheduledMessage) Reset() {
@@ -1499,6 +1500,13 @@ func (x *ScheduledMessage) GetRefused() bool {
 func (x *ScheduledMessage) GetWithoutSound() bool {
 	if x != nil {
 		return x.WithoutSound
+	}
+	return false
+}
+
+func (x *ScheduledMessage) GetRecipientErased() bool {
+	if x != nil {
+		return x.RecipientErased
 	}
 	return false
 }
@@ -1728,7 +1736,7 @@ const file_actors_feature_messaging_timers_timers_proto_rawDesc = "" +
 	"\x0fRetentionPeriod\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\x12\x18\n" +
 	"\aexpired\x18\x02 \x01(\x04R\aexpired\x12\x14\n" +
-	"\x05timed\x18\x03 \x01(\bR\x05timed:H\x9a\xb5\x18D\bp\x1a#to delete messages when they expire*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\x80\x03\n" +
+	"\x05timed\x18\x03 \x01(\bR\x05timed:H\x9a\xb5\x18D\bp\x1a#to delete messages when they expire*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xab\x03\n" +
 	"\x10ScheduledMessage\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x02 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
@@ -1739,7 +1747,8 @@ const file_actors_feature_messaging_timers_timers_proto_rawDesc = "" +
 	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy\x12\x1e\n" +
 	"\aleaving\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\aleaving\x12\x18\n" +
 	"\arefused\x18\a \x01(\bR\arefused\x12#\n" +
-	"\rwithout_sound\x18\b \x01(\bR\fwithoutSound:g\x9a\xb5\x18c\bq\x1a+to send your messages at the scheduled time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
+	"\rwithout_sound\x18\b \x01(\bR\fwithoutSound\x12)\n" +
+	"\x10recipient_erased\x18\t \x01(\bR\x0frecipientErased:g\x9a\xb5\x18c\bq\x1a+to send your messages at the scheduled time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
 	"\rScheduledHead\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04sent\x18\x02 \x01(\bR\x04sent:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"X\n" +

@@ -190,31 +190,13 @@ func (o *oracle) observeFiredTimer(d *entity.DueTimer, env entity.Env, out *enti
 	if d.Method() != "Timers.SendScheduled" || out.Err != nil {
 		return nil
 	}
-	var deleted []uint64
-	for _, w := range out.Writes {
-		if table, _ := o.w.reg.TableOf(w.Key); table == "ScheduledMessage" && w.Val == nil {
-			key, _ := pb.ScheduledMessageKey{}.TakeFrom(w.Key[tableAt+1:])
-			deleted = append(deleted, key.Id)
-		}
-	}
 	return func(t *conversationModel) {
-		maps.DeleteFunc(t.timers.waiting, func(name scheduledKey, item *pb.ScheduledItem) bool {
-			return item.Refused && dueOf(item) <= env.Now.UnixMilli() && slices.Contains(deleted, name.id)
-		})
 		for i, tell := range out.Tells {
 			if settle, is := tell.Call.Req.(*pb.FinishScheduledRequest); is {
 				o.recordDue(t, out.Tells[i-1].Call, settle.Id, env.Now)
 			}
 		}
 	}
-}
-
-// dueOf returns when a scheduled message must be sent or, if it was rejected, deleted.
-func dueOf(item *pb.ScheduledItem) int64 {
-	if item.Refused {
-		return item.At + (7 * 24 * time.Hour).Milliseconds()
-	}
-	return item.At
 }
 
 // recordDue validates a scheduled message and moves it from waiting to due.
@@ -356,7 +338,7 @@ func (o *oracle) checkScheduled(c *entity.Call, resp *pb.ScheduledResponse) stri
 func (o *oracle) checkOverdue(now time.Time) string {
 	for ref, t := range o.conversations {
 		for name, item := range t.timers.waiting {
-			if dueOf(item) <= now.UnixMilli() && !t.timers.slowMode {
+			if !item.Refused && item.At <= now.UnixMilli() && !t.timers.slowMode {
 				return fmt.Sprintf("%s: message %d of %s, scheduled for %d, was not sent", ref, name.id, name.author, item.At)
 			}
 		}

@@ -126,7 +126,11 @@ func TestErasure_SuccessorGetsNoScheduledMessage(t *testing.T) {
 		})
 	})
 	s.WaitAndSettle(10 * 24 * time.Hour)
-	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite || s.CountRowsWith("happy birthday") > 0 {
+	_, refused := s.Try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: chat, Id: 1, Now: true})
+	if refused == nil || refused.Reason != "scheduled_recipient_deleted" {
+		t.Errorf("sending it now gets %v, want scheduled_recipient_deleted", refused)
+	}
+	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite {
 		t.Errorf("the next bob reads %q and sees %v", got, s.card(bob, ann, 0))
 	}
 }

@@ -91,7 +91,7 @@ func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
 	}
 }
 
-func TestTimers_RefusedMessageIsKeptForWeek(t *testing.T) {
+func TestTimers_RefusedMessageIsKeptUntilCanceled(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	team, all := s.createGroupOfSize(2)
@@ -106,15 +106,16 @@ func TestTimers_RefusedMessageIsKeptForWeek(t *testing.T) {
 	do[*pb.LeaveResponse](s, bob, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	s.WaitAndSettle(time.Hour)
 	s.Join(bob, team)
-	s.WaitAndSettle(6 * 24 * time.Hour)
+	s.WaitAndSettle(30 * 24 * time.Hour)
 	listed := do[*pb.ScheduledResponse](s, bob, "Timers.Scheduled", &pb.ScheduledRequest{ConversationId: team}).Messages
 	if len(listed) != 2 || !listed[0].Refused || !listed[1].Refused {
 		t.Fatalf("the list is %v, want both as refused", listed)
 	}
 	do[*pb.ChangeScheduledResponse](s, bob, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: team, Id: listed[1].Id, Now: true})
+	do[*pb.CancelScheduledResponse](s, bob, "Timers.CancelScheduled", &pb.CancelScheduledRequest{ConversationId: team, Id: listed[0].Id})
 	s.WaitAndSettle(24 * time.Hour)
 	if got := s.texts(bob, team); !slices.Equal(got, []string{"roses"}) || s.CountRowsWith("tulips") > 0 || s.CountRows("ScheduledMessage") > 0 {
-		t.Errorf("after a week the group has %q, and %d are stored", got, s.CountRows("ScheduledMessage"))
+		t.Errorf("the group has %q, and %d are stored", got, s.CountRows("ScheduledMessage"))
 	}
 }
 
@@ -191,6 +192,9 @@ func TestTimers_SuspendedUserSendsNothing(t *testing.T) {
 	s.WaitAndSettle(2 * time.Hour)
 	if got := s.texts(alice, ab); len(got) != 0 {
 		t.Errorf("alice has %q, want nothing", got)
+	}
+	if kept, notices := s.CountRows("ScheduledMessage"), s.CountRowsWith("couldn’t be sent"); kept != 1 || notices != 1 {
+		t.Errorf("bob has %d kept messages and %d notices, want one of each", kept, notices)
 	}
 }
 

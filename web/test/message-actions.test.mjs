@@ -74,7 +74,7 @@ browserTest('what could not be sent at its time is kept, and says so', async (fi
   await senders('ADMIN');
   await bob.call('Timers.ChangeScheduled', { conversation_id, id, now: true });
   await bob.page.getByRole('button', { name: 'Not sent: 1' }).click();
-  await bob.page.getByText('Kept for a week').waitFor();
+  await bob.page.getByText('kept until you delete it').waitFor();
   await senders('MEMBER');
   await bob.page.getByRole('button', { name: 'Send now' }).click();
   await ann.row('Lunch').getByText('happy birthday').waitFor();

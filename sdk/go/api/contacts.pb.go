@@ -331,9 +331,12 @@ type ImportContactsRequest struct {
 	Contacts []*PhoneContact `protobuf:"bytes,2,rep,name=contacts,proto3" json:"contacts,omitempty"`
 	// The country calling code for numbers without a plus sign, such as 49. If zero, those numbers are
 	// skipped.
-	CallingCode   uint32 `protobuf:"varint,3,opt,name=calling_code,json=callingCode,proto3" json:"calling_code,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CallingCode uint32 `protobuf:"varint,3,opt,name=calling_code,json=callingCode,proto3" json:"calling_code,omitempty"`
+	// Up to 50 numbers to delete from the address book, with the contacts that were added from them. A number that is
+	// unknown, or is also in `contacts`, is ignored.
+	RemovedNumbers []string `protobuf:"bytes,4,rep,name=removed_numbers,json=removedNumbers,proto3" json:"removed_numbers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ImportContactsRequest) Reset() {
@@ -385,6 +388,13 @@ func (x *ImportContactsRequest) GetCallingCode() uint32 {
 		return x.CallingCode
 	}
 	return 0
+}
+
+func (x *ImportContactsRequest) GetRemovedNumbers() []string {
+	if x != nil {
+		return x.RemovedNumbers
+	}
+	return nil
 }
 
 type PhoneContact struct {
@@ -808,12 +818,13 @@ const file_kith_api_v1_contacts_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"e\n" +
 	"\x14ListContactsResponse\x125\n" +
 	"\bcontacts\x18\x01 \x03(\v2\x19.kith.api.v1.SavedContactR\bcontacts\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x90\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xb9\x01\n" +
 	"\x15ImportContactsRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x125\n" +
 	"\bcontacts\x18\x02 \x03(\v2\x19.kith.api.v1.PhoneContactR\bcontacts\x12!\n" +
-	"\fcalling_code\x18\x03 \x01(\rR\vcallingCode\"m\n" +
+	"\fcalling_code\x18\x03 \x01(\rR\vcallingCode\x12'\n" +
+	"\x0fremoved_numbers\x18\x04 \x03(\tR\x0eremovedNumbers\"m\n" +
 	"\fPhoneContact\x12!\n" +
 	"\fphone_number\x18\x01 \x01(\tR\vphoneNumber\x12\x1d\n" +
 	"\n" +

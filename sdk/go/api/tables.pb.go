@@ -1913,8 +1913,8 @@ var TimersSetAutoDelete = Method[SetAutoDeleteRequest, SetAutoDeleteResponse]{Me
 var TimersAutoDelete = Method[AutoDeleteRequest, AutoDeleteResponse]{MethodInfo{Name: "Timers.AutoDelete", Query: true}}
 
 // TimersSchedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND
-// right both now and at that time. If sending fails, the message stays in the caller's list for 7 days,
-// marked as `refused`. Comments and view-once images cannot be scheduled.
+// right both now and at that time. If sending fails, the message stays in the caller's list, marked as
+// `refused`, and the caller gets a service message. Comments and view-once images cannot be scheduled.
 //
 // It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with
 // `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`.

@@ -686,7 +686,7 @@ type ScheduledItem struct {
 	// Whether the message predates an account recovery. It is not sent unless the caller confirms it with
 	// ChangeScheduled.
 	Stopped bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
-	// Whether sending failed. The message is deleted 7 days later unless it is rescheduled.
+	// Whether sending failed. The message stays until it is canceled or rescheduled.
 	Refused bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
 	// Whether the recipients are notified without a sound.
 	Silent        bool `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"`

@@ -1970,8 +1970,8 @@ export interface Methods {
   'Timers.AutoDelete': [AutoDeleteRequest, AutoDeleteResponse];
   /**
    * Schedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND
-   * right both now and at that time. If sending fails, the message stays in the caller's list for 7 days,
-   * marked as `refused`. Comments and view-once images cannot be scheduled.
+   * right both now and at that time. If sending fails, the message stays in the caller's list, marked as
+   * `refused`, and the caller gets a service message. Comments and view-once images cannot be scheduled.
    *
    * It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with
    * `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`.
@@ -12520,7 +12520,7 @@ export interface ScheduledItem {
    * ChangeScheduled.
    */
   stopped?: boolean;
-  /** Whether sending failed. The message is deleted 7 days later unless it is rescheduled. */
+  /** Whether sending failed. The message stays until it is canceled or rescheduled. */
   refused?: boolean;
   /** Whether the recipients are notified without a sound. */
   silent?: boolean;
@@ -14055,6 +14055,11 @@ export interface ImportContactsRequest {
    * skipped.
    */
   calling_code?: number;
+  /**
+   * Up to 50 numbers to delete from the address book, with the contacts that were added from them. A number that is
+   * unknown, or is also in `contacts`, is ignored.
+   */
+  removed_numbers?: string[];
 }
 
 export interface PhoneContact {

@@ -49,6 +49,10 @@ appTest('contacts sync until permission or consent ends', { settings }, async ({
   await serverHas('Cat');
 
   await ann.system('selectContacts');
+  await ann.system('addContact', contact('Dan', '+44 20 7946 0789'));
+  await ann.window.reload();
+  await serverHas('Bob,Cat,Dan');
+  await ann.system('removeContact', 'Dan');
   await ann.window.reload();
   await serverHas('Bob,Cat');
 

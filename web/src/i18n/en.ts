@@ -634,7 +634,7 @@ export const en = {
   noneScheduled: 'No scheduled messages',
   sendNow: 'Send now',
   cancelWaits: 'Go online before the scheduled time, or this will still be sent',
-  refusedAtItsTime: 'You didn’t have permission to send this at the scheduled time. It’s kept for a week.',
+  refusedAtItsTime: 'Couldn’t be sent. It’s kept until you delete it.',
   stoppedByTakeBack: 'Won’t be sent: scheduled before you recovered your account',
   change: 'Edit',
   dontSend: 'Delete',

@@ -546,7 +546,7 @@ export const zh: Text = {
   noneScheduled: '暂无定时消息',
   sendNow: '立即发送',
   cancelWaits: '请在发送时间前联网，否则消息仍会发出',
-  refusedAtItsTime: '未发送：当时没有发送权限。消息将保留一周',
+  refusedAtItsTime: '未能发送。在你删除之前会一直保留',
   stoppedByTakeBack: '已停止发送：此消息创建于找回账号之前',
   change: '编辑',
   dontSend: '删除',

@@ -22,6 +22,8 @@ var (
 		"you can schedule a message at most {seconds} ahead")
 	errScheduledFilesExpire = entity.DefineError(entity.Conflict, "scheduled_files_expire",
 		"files are deleted {seconds} after upload; choose an earlier time")
+	errScheduledRecipientDeleted = entity.DefineError(entity.Denied, "scheduled_recipient_deleted",
+		"this message cannot be sent, because its recipient has deleted their account")
 	errScheduledMessageNotFound = entity.DefineError(entity.NotFound, "scheduled_message_not_found",
 		"scheduled message {id} was not found; it may have already been sent")
 )

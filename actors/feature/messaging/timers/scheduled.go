@@ -13,8 +13,8 @@ import (
 )
 
 // A scheduled message is stored as a row until it is due, and then goes through Messages.Send with all the
-// usual checks. If sending fails, the row is kept for refusedTTL, so that the author sees the failure and
-// does not lose the text.
+// usual checks. If sending fails, the row is kept until the author cancels or reschedules it, so that they
+// do not lose the text.
 
 var (
 	scheduledMessages = entity.TableBy[pb.ScheduledMessageKey]()
@@ -142,6 +142,9 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		return nil, errScheduledMessageNotFound.With(req.Id)
 	}
 	row := scheduledMessages.Edit(tx, key)
+	if row.RecipientErased {
+		return nil, errScheduledRecipientDeleted
+	}
 	replaced := row.Content
 	if req.Content != nil {
 		if _, err := conversation.RequireSender(tx); err != nil {
@@ -224,17 +227,11 @@ func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStatusResponse) 
 	return author.GetReclaimedAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.ReclaimedBy)
 }
 
-// beforeForgetPerson deletes a direct conversation's scheduled messages when a member is erased, so that
-// they cannot reach a new account with the same ID. The leftover timers do nothing.
+// beforeForgetPerson refuses the messages that are scheduled for an erased user, so that they cannot reach a new
+// account with the same ID.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && scheduledHead.Has(tx) {
-		var files []string
-		for _, row := range scheduledMessages.Scan(tx, nil) {
-			files = append(files, conversation.Files(row.Content)...)
-		}
-		conversation.ReserveFiles(tx, files, true)
-		scheduledMessages.DeleteAll(tx, nil)
-		sendOrder.DeleteAll(tx, nil)
+		refuseAllTo(tx, req.User)
 	}
 	return nil
 }
@@ -274,13 +271,10 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	key := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}
 	row, ok := scheduledMessages.Get(tx, key)
 	switch {
-	case !ok || row.Leaving:
+	case !ok || row.Leaving || row.Refused:
 		return &pb.SendScheduledResponse{}, nil
-	case due(row).After(tx.Now()):
-		tx.TellAt(key.AppendTo(nil), due(row), req) // The timer fired early.
-		return &pb.SendScheduledResponse{}, nil
-	case row.Refused:
-		remove(tx, key, row)
+	case row.At > tx.Now().UnixMilli():
+		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), req) // The timer fired early.
 		return &pb.SendScheduledResponse{}, nil
 	}
 	if wait := slowModeWait(tx); wait > 0 {
@@ -297,9 +291,12 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		key = first
 		row = earlier
 	}
-	if author.Suspended || predatesReclaim(row, author) {
+	switch {
+	case predatesReclaim(row, author):
 		remove(tx, key, row)
-	} else {
+	case author.Suspended:
+		refuse(tx, key, row.CloneVT())
+	default:
 		dispatch(tx, key, !author.Limited || trust.RequirePrivate(tx) == nil)
 	}
 	return &pb.SendScheduledResponse{}, nil
@@ -309,18 +306,6 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 func slowModeWait(tx *entity.Tx) time.Duration {
 	me, _ := conversation.Member(tx, tx.Caller().User)
 	return conversation.SlowModeWait(tx, me)
-}
-
-// refusedTTL is how long a message is kept after sending fails. It allows for an author who is on
-// vacation.
-const refusedTTL = 7 * 24 * time.Hour
-
-// due returns when to send a message or, if sending failed, when to delete it.
-func due(row *pb.ScheduledMessage) time.Time {
-	if row.Refused {
-		return time.UnixMilli(row.At).Add(refusedTTL)
-	}
-	return time.UnixMilli(row.At)
 }
 
 // dispatch queues Messages.Send, followed by FinishScheduled. No other tell from the conversation to
@@ -371,10 +356,7 @@ func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishS
 		tx.TellAt(key.AppendTo(nil), tx.Now().Add(slowModeWait(tx)), &pb.SendScheduledRequest{Member: req.Member, Id: req.Id})
 		tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	default:
-		row.Leaving, row.Refused = false, true
-		scheduledMessages.Put(tx, key, row)
-		tx.TellAt(key.AppendTo(nil), due(row), &pb.SendScheduledRequest{Member: req.Member, Id: req.Id})
-		tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
+		refuse(tx, key, row)
 	}
 	return &pb.FinishScheduledResponse{}, nil
 }

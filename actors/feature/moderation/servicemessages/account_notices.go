@@ -49,6 +49,8 @@ func sendAccountNotice(tx *entity.Tx, req *pb.AccountNoticeRequest) (*pb.Service
 	texts, dateLayout := noticeTextsIn(settings.GetLanguage())
 	switch {
 	case account.GetCreatedAt() == 0 || account.ErasedAt != 0:
+	case req.Kind == pb.AccountNoticeRequest_UNSENT:
+		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: unsentNotice(settings.GetLanguage(), req.At)})
 	case req.Kind >= pb.AccountNoticeRequest_AD_REFUND:
 		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: refundNotice(settings.GetLanguage(), req)})
 	case texts[req.Kind].title == "":

@@ -23,6 +23,7 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Command(importAll),
 	entity.Command(lookUp),
 	entity.Command(unlinkContact),
+	entity.Command(dropUnlisted),
 	entity.Command(forget),
 	entity.After(onConsentWithdrawn),
 	entity.Command(clear),

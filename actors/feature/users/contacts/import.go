@@ -63,11 +63,14 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		return nil, errContactsConsentRequired
 	case len(req.Contacts) > maxImported:
 		return nil, entity.ErrTooManyItems.With("contacts", maxImported)
+	case len(req.RemovedNumbers) > pageCleared:
+		return nil, entity.ErrTooManyItems.With("removed_numbers", pageCleared)
 	case req.CallingCode != 0 && !phonenumber.IsCallingCode(req.CallingCode):
 		return nil, errInvalidCallingCode
 	case book.Clearing:
 		return nil, errContactsBeingDeleted
 	}
+	removeNumbers(tx, book, req)
 	var fresh []string
 	resp := &pb.ImportContactsResponse{}
 	freshDigits := map[uint64]bool{}

@@ -5905,11 +5905,15 @@ extension API {
         /// The country calling code for numbers without a plus sign, such as 49. If zero, those numbers are
         /// skipped.
         public var callingCode: Int
+        /// Up to 50 numbers to delete from the address book, with the contacts that were added from them. A number that is
+        /// unknown, or is also in `contacts`, is ignored.
+        public var removedNumbers: [String]
 
-        public init(requestId: String = "", contacts: [PhoneContact] = [], callingCode: Int = 0) {
+        public init(requestId: String = "", contacts: [PhoneContact] = [], callingCode: Int = 0, removedNumbers: [String] = []) {
             self.requestId = requestId
             self.contacts = contacts
             self.callingCode = callingCode
+            self.removedNumbers = removedNumbers
         }
 
         public init(from decoder: any Decoder) throws {
@@ -5917,6 +5921,7 @@ extension API {
             self.requestId = try json.decode("request_id", "")
             self.contacts = try json.decode("contacts", [])
             self.callingCode = try json.decode("calling_code", 0)
+            self.removedNumbers = try json.decode("removed_numbers", [])
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -5924,6 +5929,7 @@ extension API {
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("contacts", self.contacts, unless: [])
             try json.encode("calling_code", self.callingCode, unless: 0)
+            try json.encode("removed_numbers", self.removedNumbers, unless: [])
         }
     }
 
@@ -12116,7 +12122,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "c0363dfbdcd49e52"
+    static let schemaVersion = "60b38abd7e3e6ff9"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { bookOf, maxCards, type Card } from '../../../src/users/people/vcard.ts';
-import { cardsOf, compare, keyOf } from './changes.ts';
+import { cardsOf, compare, keyOf, removals } from './changes.ts';
 
 const card = (first: string, ...numbers: string[]): Card => ({ first, last: '', numbers });
 const ann = card('Ann', '+44 7700 900123');
@@ -35,6 +35,31 @@ test('deleted contacts and old names are forgotten, so a restored name is upload
   const { unchanged } = compare(bookOf([card('Annie', '+447700900123')], '44'), keysOf([ann, bob]));
   expect(unchanged).toEqual([]);
   expect(compare(bookOf([bob], '44'), keysOf([ann, bob])).unchanged).toEqual(keysOf([bob]));
+});
+
+const removes = (cards: Card[], uploaded: string[], prefix = '44') =>
+  removals(bookOf(cards, prefix), uploaded).map(({ request }) => request);
+
+test('a deleted number is removed, and a renamed one is not', () => {
+  expect(removes([card('Annie', '+447700900123')], keysOf([ann, bob]))).toEqual([
+    { removed_numbers: ['07700900456'], contacts: [], calling_code: 44 },
+  ]);
+});
+
+test('a removal names the other spellings of its numbers, so that the server keeps them', () => {
+  const [request] = removes([card('Bob', '+447700900456')], keysOf([bob]));
+  expect(request!.contacts.map((c) => c.phone_number)).toEqual(['+447700900456']);
+});
+
+test('a corrected calling code removes the numbers that had the wrong one', () => {
+  expect(removes([ann, bob], keysOf([ann, bob]), '49')).toEqual([
+    { removed_numbers: ['07700900456'], contacts: [], calling_code: 44 },
+  ]);
+});
+
+test('removals are split at the limit of a request', () => {
+  const many = Array.from({ length: 51 }, (_, i) => card('Ann', `+4477009001${i + 10}`));
+  expect(removes([], keysOf(many)).map((request) => request.removed_numbers.length)).toEqual([50, 1]);
 });
 
 test('the display name is used only if there is no other name', () => {

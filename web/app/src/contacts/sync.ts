@@ -11,7 +11,7 @@ import { onEvent } from '../../../src/store/sync.ts';
 import { importBook } from '../../../src/users/people/import-book.ts';
 import { bookOf } from '../../../src/users/people/vcard.ts';
 import { foreground } from '../lifecycle.ts';
-import { cardsOf, compare, keyOf } from './changes.ts';
+import { cardsOf, compare, keyOf, removals } from './changes.ts';
 import { strings } from './strings.ts';
 
 const purpose = 'contacts';
@@ -128,6 +128,10 @@ async function uploadChanges(step: Step) {
   );
   lastRead = Date.now();
   const book = bookOf(cardsOf(contacts), state.value!.prefix ?? '');
+  for (const { request, keys } of removals(book, state.value!.uploaded ?? [])) {
+    await step(call('Contacts.Import', request));
+    update({ uploaded: state.value!.uploaded!.filter((key) => !keys.includes(key)) });
+  }
   const { changed, unchanged } = compare(book, state.value!.uploaded ?? []);
   update({ uploaded: unchanged, without: book.without });
   const batches = importBook(changed);

@@ -30,6 +30,9 @@ addPlugin('CapacitorContacts', {
 
 Object.assign(controls, {
   addContact: (contact: Contact) => book.contacts.push(contact),
+  removeContact(id: string) {
+    book.contacts = book.contacts.filter((contact) => contact.id !== id);
+  },
   selectContacts(ids?: string[]) {
     book.selected = ids;
   },

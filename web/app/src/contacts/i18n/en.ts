@@ -3,7 +3,7 @@ import { formatDecimal } from '../../../../src/i18n/locale.ts';
 export const en = {
   sync: 'Sync contacts',
   syncDescription:
-    'You agree to upload this phone’s contacts when you open the app. They stay on the server until you delete them here.',
+    'You agree to upload this phone’s contacts when you open the app. They stay on the server until you delete them here or on this phone.',
   syncing: 'Syncing…',
   synced: (n: number) => (n === 1 ? '1 phone number synced.' : `${formatDecimal(n)} phone numbers synced.`),
   offline: 'Contacts will sync when you’re online.',

@@ -3,7 +3,7 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   sync: '同步通讯录',
-  syncDescription: '你同意在打开应用时上传此手机的联系人。在你于此处删除之前，它们会保留在服务器上。',
+  syncDescription: '你同意在打开应用时上传此手机的联系人。在你于此处或此手机上删除之前，它们会保留在服务器上。',
   syncing: '正在同步…',
   synced: (n) => `已同步 ${formatDecimal(n)} 个号码。`,
   offline: '联网后将同步通讯录。',

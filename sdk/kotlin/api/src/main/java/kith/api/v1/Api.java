@@ -2335,7 +2335,7 @@ public final class Api {
       return new Method<>("Timers.AutoDelete", AutoDeleteRequest.getDefaultInstance(), AutoDeleteResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Timers.Schedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND right both now and at that time. If sending fails, the message stays in the caller's list for 7 days, marked as `refused`. Comments and view-once images cannot be scheduled. <p>It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`. */
+    /** Timers.Schedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND right both now and at that time. If sending fails, the message stays in the caller's list, marked as `refused`, and the caller gets a service message. Comments and view-once images cannot be scheduled. <p>It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`. */
     public static Method<ScheduleRequest, ScheduleResponse> schedule() {
       return new Method<>("Timers.Schedule", ScheduleRequest.getDefaultInstance(), ScheduleResponse.getDefaultInstance(), 0, 2, 1);
     }
