@@ -21,6 +21,7 @@ import { listenForLongPress } from './ui/long-press.ts';
 import { Icon, Logo } from './ui/icons.tsx';
 import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
+import { guardDoubleTaps } from './ui/double-tap.ts';
 import { closeSheetOnBack, SheetHost } from './ui/sheet.tsx';
 import { unlockAudio } from './ui/tones.ts';
 import { hasPlayed } from './store/playback.ts';
@@ -324,6 +325,7 @@ trackActivePane();
 effect(redirectToThread);
 listenForLongPress();
 closeSheetOnBack();
+guardDoubleTaps();
 unlockAudio();
 if (!inPortal) addEventListener('keydown', handleShortcut);
 addEventListener('hashchange', async (event) => {

@@ -588,6 +588,24 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await laptop.sees('+44…56');
 });
 
+withAccounts('a phone number is added after the user has confirmed their identity', calls, async ({ sms, device }) => {
+  const ann = await device(phone);
+  await ann.byCode('Email, phone or username');
+  await ann.namesHerself();
+  const laptop = await device(); // A linked device has not confirmed its user's identity.
+  await laptop.press('Use a QR code');
+  await ann.page.goto(await laptop.scanned());
+  await ann.letsItIn();
+  await laptop.isAnn();
+  await laptop.goes('#/settings/security');
+  await laptop.press('Add Phone number');
+  await laptop.press('Send code to a…@example.org');
+  await laptop.byCode('Email address');
+  await laptop.enters({ 'Phone number': '+447700900123' });
+  await laptop.enters({ '6-digit code': (await sms.next()).code });
+  await laptop.sees('+44…23');
+});
+
 withAccounts(
   'a former address undoes its replacement, on a device that warns and on one that was signed out',
   [],

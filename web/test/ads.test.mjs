@@ -1,7 +1,7 @@
 // Buying an ad with the fake payment provider. Set SCREENSHOTS to a folder to capture the screens.
 
 import { browserTest } from './browser-test.mjs';
-import { shared } from './fixture.mjs';
+import { shared, until } from './fixture.mjs';
 import { Server } from './server.mjs';
 import { decide, goTo, grantRoles, openCase } from './staff-actions.mjs';
 
@@ -94,4 +94,54 @@ browserTest('ads: an audience of 20,000 numbers is uploaded, and is final after 
   await press(page, 'Pay US$200.00');
   await page.getByText(/^the audience must match/i).waitFor();
   await page.getByRole('button', { name: 'Upload audience' }).waitFor({ state: 'detached' });
+});
+
+browserTest('ads: every card and dialog says what happens to the money', async (fixture) => {
+  fixture.server = await Server.townWithDefaults('chatters', ['tenants.demo.policy.sponsored_self_service=true']);
+  const ann = await fixture.person('Ann', { viewport: { width: 390, height: 780 } });
+  const mia = await fixture.apiUser('Mia');
+  grantRoles(mia, 'moderator');
+  const { page } = ann;
+  const card = (name) => page.getByRole('region', { name });
+  const adOf = (advertiser, text = 'Fresh bread') => ({ advertiser, text, url: 'https://example.com' });
+  const submit = async (advertiser, max_viewers) => {
+    const { campaign_id } = await ann.call('Ads.Create', { request_id: advertiser, ad: adOf(advertiser), max_viewers });
+    const { url } = await ann.call('Ads.Pay', { campaign_id });
+    await fetch(url, { method: 'POST', body: new URLSearchParams({ card: '4242424242424242' }), redirect: 'manual' });
+    await card(advertiser).getByText('is on hold').waitFor();
+    return campaign_id;
+  };
+  const review = async (outcome) => {
+    const open = async () => (await mia.call('Cases.List', { queue: 'MODERATOR' })).cases ?? [];
+    await until(1, async () => (await open()).length);
+    const [{ id: case_id }] = await open();
+    await mia.call('Cases.Claim', { case_id });
+    await mia.call('Cases.Decide', { case_id, decision: { outcome, statement: 'Checked.' } });
+    await until(0, async () => (await open()).length);
+  };
+  await goTo(page, '#/settings');
+  await page.getByRole('link', { name: 'My ads' }).click();
+
+  const campaign_id = await submit('Bakery', 1000);
+  await review('APPROVE_AD');
+  await card('Bakery').getByText('Running', { exact: true }).waitFor();
+  await ann.call('Ads.Edit', { request_id: 'edit', campaign_id, ad: adOf('Bakery', 'Stale bread') });
+  await review('REJECT_AD');
+  await card('Bakery').getByText('Rejected').waitFor();
+  await card('Bakery').getByText('ChargedUS$10.00SpentUS$0.00LeftUS$10.00').waitFor();
+  await submit('Dairy', 500);
+  await review('REJECT_AD');
+  await card('Dairy').getByText('Nothing was charged, and the hold on your card was released.').waitFor();
+  await fixture.screenshot(ann, 'ads-money');
+
+  await press(card('Bakery'), 'Delete');
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('The unspent US$10.00 of the US$10.00 you paid goes back to your card.').waitFor();
+  await fixture.screenshot(ann, 'ads-delete');
+  await press(dialog, 'Delete');
+  await card('Bakery').waitFor({ state: 'detached' });
+  await goTo(page, '#/');
+  await ann.row('Ad refund').click();
+  await ann.log.getByText('Returned: 10.00 USD').waitFor();
+  await fixture.screenshot(ann, 'ads-refund');
 });

@@ -32,6 +32,7 @@ import './claims.test.mjs';
 import './location.test.mjs';
 import './map.test.mjs';
 import './tribes.test.mjs';
+import './form-drafts.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';
 import './meetups.test.mjs';

@@ -81,6 +81,9 @@ func (op *operation) settleAds(user uint64) error {
 			continue
 		}
 		_, orderErr := op.settleAd(user, order)
+		if order.Ended && spentOf(order) == order.Budget && errors.Is(orderErr, payment.ErrRejected) {
+			continue // It was paid to an account that the operator no longer uses, and nothing is owed.
+		}
 		err = errors.Join(err, orderErr)
 	}
 	return err

@@ -8,6 +8,8 @@ import { catchingUp, hasUnavailableChats } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
+import { modalCount } from '../ui/sheet.tsx';
+import { UndoOffer } from '../ui/undo.tsx';
 
 /** Delay in ms before the banner appears, so that brief disconnects and ordinary syncs go unnoticed. */
 const delays = { offline: 2000, updating: 4000, someChatsUnavailable: 2000 };
@@ -53,6 +55,7 @@ export function Toast() {
   return (
     <p class="toast" role="alert">
       {lastError.value && <span class="card">{lastError.value}</span>}
+      {!modalCount.value && <UndoOffer />}
     </p>
   );
 }

@@ -49,7 +49,7 @@ export const failedThreads = (chat: number) =>
 export const draftedThreads = (chat: number) =>
   [...threadDrafts.value.values()].filter((draft) => draft.chat === chat && draft.text).map((draft) => draft.seq);
 
-function saveThreadDraft(draft: ThreadDraft) {
+export function saveThreadDraft(draft: ThreadDraft) {
   threadDrafts.value = new Map(threadDrafts.value).set(draft.thread, draft);
   begun(draft.thread).value = undefined;
   const isNeeded = draft.text || pending('Messages.Send', draft.thread).length;

@@ -1,14 +1,21 @@
-// Sheets are modal dialogs. Only one is open at a time, and Esc or the browser's Back button closes it.
+// Sheets are modal dialogs. Only one is open at a time, except that a viewer can cover it.
+// Esc or the browser's Back button closes it.
 
-import { effect, signal } from '@preact/signals';
+import { batch, effect, signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { hasInteracted } from './clickjacking.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
+import { UndoOffer } from './undo.tsx';
 import { closeMenu, isMenuOpen, Menu } from './menu.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
+
+const covering = signal<ComponentType | undefined>(undefined);
+
+/** restoredDraft is set while the open sheet shows an earlier draft. Calling it resets the form. */
+export const restoredDraft = signal<(() => void) | undefined>(undefined);
 
 /** modalCount is the number of open modal dialogs. */
 export const modalCount = signal(0);
@@ -28,10 +35,25 @@ export function showModal(dialog: HTMLDialogElement): () => void {
 
 /** openSheet shows a component that renders a Sheet, replacing any open sheet. */
 export const openSheet = (what: ComponentType) => {
-  opened.value = what;
+  batch(() => {
+    restoredDraft.value = undefined;
+    covering.value = undefined;
+    opened.value = what;
+  });
 };
+
+/** openOverSheet shows a modal component above the open sheet, which keeps its state. closeSheet closes only the former. */
+export function openOverSheet(what: ComponentType) {
+  if (opened.value) covering.value = what;
+  else openSheet(what);
+}
+
 export const closeSheet = () => {
-  opened.value = undefined;
+  if (covering.value) covering.value = undefined;
+  else {
+    restoredDraft.value = undefined;
+    opened.value = undefined;
+  }
 };
 
 /**
@@ -41,7 +63,7 @@ export const closeSheet = () => {
 export function closeSheetOnBack() {
   const isSheetEntry = () => Boolean(history.state?.sheet);
   let sheetUrl = isSheetEntry() ? location.href : undefined; // Set while a sheet's entry is the current one.
-  const isCovered = () => Boolean(opened.value) || isMenuOpen();
+  const isCovered = () => Boolean(covering.value ?? opened.value) || isMenuOpen();
   const addEntry = () => {
     if (!isCovered() || isSheetEntry()) return;
     history.pushState({ sheet: true }, '');
@@ -61,7 +83,13 @@ export function closeSheetOnBack() {
 /** SheetHost renders the open sheet. Mount it once per page. */
 export function SheetHost() {
   const What = opened.value;
-  return What ? <What /> : null;
+  const Cover = covering.value;
+  return (
+    <>
+      {What && <What />}
+      {Cover && <Cover />}
+    </>
+  );
 }
 
 export function Sheet({ title, children }: { title: string; children: ComponentChildren }) {
@@ -87,6 +115,15 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
           <Icon name="x" />
         </button>
       </header>
+      {restoredDraft.value && (
+        <p class="restored-draft small soft">
+          <span class="grow">{t.draftRestored}</span>
+          <button type="button" class="button little" onClick={restoredDraft.value}>
+            {t.startOver}
+          </button>
+        </p>
+      )}
+      <UndoOffer />
       {children}
       <Menu inSheet />
     </dialog>

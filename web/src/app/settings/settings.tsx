@@ -106,7 +106,7 @@ export function Settings() {
           )}
           {(Object.keys(pages) as Name[])
             .filter((p) => p !== 'premium' || premium.value.enabled)
-            .filter((p) => p !== 'ads' || ownAds.value.enabled)
+            .filter((p) => p !== 'ads' || ownAds.value.enabled || ownAds.value.items || ownAds.value.deleted)
             .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || catalog.value?.agreed))
             .filter((p) => p !== 'bots' || ownBots.value?.enabled || ownBots.value?.bots)
             .filter((p) => p !== 'encryption' || deviceState.value !== 'unavailable')

@@ -11,6 +11,7 @@ import { PremiumHint } from '../../billing/premium/prompts.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { ownBots } from './own.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { showToken } from './token.tsx';
 
 /** The server's limit, in characters. */
@@ -18,8 +19,10 @@ const maxDescription = 512;
 
 /** BotForm edits `bot`, or creates a bot if it is omitted. */
 export function BotForm({ bot }: { bot?: BotInfo }) {
-  const settings = useSignal(bot?.settings ?? {});
-  const [username, error, busy] = [useSignal(''), useSignal(''), useSignal(false)];
+  const form = `bot ${bot?.bot_id ?? 'new'}`;
+  const settings = useDraft(form, 'settings', bot?.settings ?? {}, Boolean(bot));
+  const username = useDraft(form, 'username', '');
+  const [error, busy] = [useSignal(''), useSignal(false)];
   const change = (fields: BotSettings) => {
     settings.value = { ...settings.value, ...fields };
   };
@@ -27,7 +30,7 @@ export function BotForm({ bot }: { bot?: BotInfo }) {
     e.preventDefault();
     [busy.value, error.value] = [true, ''];
     try {
-      await (bot ? save(bot.bot_id!, settings.value) : create(username.value, settings.value));
+      await submitDraft(form, bot ? save(bot.bot_id!, settings.value) : create(username.value, settings.value));
     } catch (failure) {
       [busy.value, error.value] = [false, (failure as KithError).message];
     }

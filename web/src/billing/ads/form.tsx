@@ -16,6 +16,7 @@ import { languageOptions } from '../sponsored/topic.tsx';
 import './ads.css';
 import { maxHashes } from './audience.ts';
 import { ownAds } from './own.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's limits, in characters. */
@@ -23,16 +24,19 @@ const maxLengths = { advertiser: 40, text: 160, url: 2048 };
 /** The number of viewers that the server's price buys. */
 const viewerStep = 100;
 const viewerChoices = [100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 50_000, 100_000, 500_000, 1_000_000];
+/** These regions have no ISO 3166-1 code of their own, so the server rejects them. */
+const unmatchedRegions = ['CP', 'CQ', 'DG', 'EA', 'IC'];
 
 /** AdForm edits `item`, or creates an ad if it is omitted. */
 export function AdForm({ item }: { item?: AdItem }) {
   const { price = 0, currency = 'USD', targeting } = ownAds.value;
-  const ad = useSignal<Ad>(item?.ad ?? {});
-  const viewers = useSignal(1000);
+  const form = `ad ${item?.campaign_id ?? 'new'}`;
+  const ad = useDraft<Ad>(form, 'ad', item?.ad ?? {}, Boolean(item));
+  const viewers = useDraft(form, 'viewers', 1000);
   const error = useSignal('');
   const busy = useSignal(false);
   const request_id = useMemo(randomId, [ad.value, viewers.value]);
-  const allCountries = useMemo(countries, []);
+  const allCountries = useMemo(() => countries().filter(([code]) => !unmatchedRegions.includes(code)), []);
   const change = (fields: Ad) => {
     ad.value = { ...ad.value, ...fields };
   };
@@ -42,6 +46,7 @@ export function AdForm({ item }: { item?: AdItem }) {
     try {
       if (item) await call('Ads.Edit', { request_id, campaign_id: item.campaign_id, ad: ad.value });
       else await call('Ads.Create', { request_id, ad: ad.value, max_viewers: viewers.value });
+      clearDraft(form);
       closeSheet();
     } catch (failure) {
       error.value = (failure as Error).message || t.offline;

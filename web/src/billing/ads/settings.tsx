@@ -4,13 +4,14 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../../api/http.ts';
 import type { AdItem } from '@kith/sdk/types';
-import { cachedFormatter, formatNumber, t } from '../../i18n/index.ts';
+import { formatNumber, t } from '../../i18n/index.ts';
 import { formatMoney } from '../../i18n/money.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { confirm, openSheet } from '../../ui/sheet.tsx';
 import { uploadAudience } from './audience.ts';
 import { AdForm } from './form.tsx';
+import { amountsOf, deletionNote, formatDate, moneyNote } from './money.ts';
 import { ownAds } from './own.ts';
 import { strings } from './strings.ts';
 import { Targeting } from './targeting.tsx';
@@ -21,44 +22,45 @@ const billingTimeout = 25_000;
 const chipClasses: Record<string, string> = { RUNNING: 'chip on', REJECTED: 'chip bad', STOPPED: 'chip warn' };
 
 export function AdSettings() {
-  const { enabled, price = 0, currency, items = [] } = ownAds.value;
+  const { enabled, price = 0, currency, items = [], deleted = [] } = ownAds.value;
   const checkoutOpen = items.some((item) => item.checkout_open);
   useEffect(() => {
     ownAds.refresh(); // Expiry sends no event.
     // The provider's webhook makes up for a failed refresh.
     if (checkoutOpen) httpCall('Ads.Refresh', {}, billingTimeout).catch(() => {});
   }, [checkoutOpen]);
-  if (!enabled) return null;
   return (
     <>
-      <Rows>
-        <li>
-          <RowLabel name={strings.price(formatMoney(price, currency!))} hint={strings.about} />
-          <button class="button main" onClick={() => openSheet(() => <AdForm />)}>
-            {strings.newAd}
-          </button>
-        </li>
-      </Rows>
+      {enabled && (
+        <Rows>
+          <li>
+            <RowLabel name={strings.price(formatMoney(price, currency!))} hint={strings.about} />
+            <button class="button main" onClick={() => openSheet(() => <AdForm />)}>
+              {strings.newAd}
+            </button>
+          </li>
+        </Rows>
+      )}
       {items.map((item) => (
         <AdCard key={item.campaign_id} item={item} />
+      ))}
+      {deleted.map((item) => (
+        <section key={item.campaign_id} class="card ad-card" aria-label={item.ad?.advertiser}>
+          <Header item={item} status="DELETED" />
+          <Money item={item} />
+        </section>
       ))}
     </>
   );
 }
 
 function AdCard({ item }: { item: AdItem }) {
-  const { ad = {}, status = 'DRAFT', viewers = 0, max_viewers = 0, spent = 0, budget = 0 } = item;
+  const { ad = {}, status = 'DRAFT', viewers = 0, max_viewers = 0, budget = 0 } = item;
   const money = (amount: number) => formatMoney(amount, item.currency!);
   const total = viewers ? strings.viewersOf(formatNumber(viewers), formatNumber(max_viewers)) : strings.noTotal;
-  const endDate = cachedFormatter(item.ends_at!, 'ads', { dateStyle: 'long' });
   return (
     <section class="card ad-card" aria-label={ad.advertiser}>
-      <header>
-        <b class="grow" dir="auto">
-          {ad.advertiser}
-        </b>
-        <span class={chipClasses[status] ?? 'chip'}>{strings.statuses[status]}</span>
-      </header>
+      <Header item={item} status={status === 'STOPPED' && item.ended ? 'ENDED' : status} />
       <p dir="auto">{ad.text}</p>
       <p class="small soft truncate">{ad.url}</p>
       <Targeting ad={ad} />
@@ -67,22 +69,55 @@ function AdCard({ item }: { item: AdItem }) {
           {item.rejection}
         </p>
       )}
-      {status === 'DRAFT' && <p class="small soft">{strings.terms(formatNumber(max_viewers), endDate)}</p>}
+      {status === 'DRAFT' && (
+        <p class="small soft">{strings.terms(money(budget), formatNumber(max_viewers), formatDate(item.ends_at!))}</p>
+      )}
       {(viewers > 0 || status === 'RUNNING') && (
         <>
           <progress value={viewers} max={max_viewers} aria-label={strings.viewers} />
           <p>
-            <RowLabel name={total} hint={strings.spentOf(money(spent), money(budget))} />
+            <RowLabel name={total} hint={strings.spentOf(money(item.spent ?? 0), money(budget))} />
           </p>
         </>
       )}
+      <Money item={item} />
       <Actions item={item} />
     </section>
   );
 }
 
+const Header = ({ item, status }: { item: AdItem; status: string }) => (
+  <header>
+    <b class="grow" dir="auto">
+      {item.ad?.advertiser}
+    </b>
+    <span class={chipClasses[status] ?? 'chip'}>{strings.statuses[status]}</span>
+  </header>
+);
+
+function Money({ item }: { item: AdItem }) {
+  const amounts = amountsOf(item);
+  const note = moneyNote(item);
+  return (
+    <>
+      {amounts.length > 0 && (
+        <dl class="ad-amounts">
+          {amounts.map(([label, amount]) => (
+            <div key={label}>
+              <dt class="soft">{label}</dt>
+              <dd class="num">{amount}</dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      {note && <p class="small soft">{note}</p>}
+    </>
+  );
+}
+
 function Actions({ item }: { item: AdItem }) {
   const campaign_id = item.campaign_id!;
+  const { enabled } = ownAds.value;
   const busy = useSignal(false);
   const result = useSignal({ text: '', failed: false });
   const input = useRef<HTMLInputElement>(null);
@@ -103,7 +138,7 @@ function Actions({ item }: { item: AdItem }) {
   const remove = () =>
     confirm(
       strings.deleteQuestion,
-      strings.deleteHint,
+      `${strings.deleteHint} ${deletionNote(item)}`,
       t.delete,
       () => void run(enqueue('Ads.Delete', { campaign_id })),
     );
@@ -111,7 +146,7 @@ function Actions({ item }: { item: AdItem }) {
     <>
       {item.accepts_audience && <p class="small soft">{strings.audienceFormat}</p>}
       <footer>
-        {item.status === 'DRAFT' && (
+        {enabled && item.status === 'DRAFT' && (
           <button class="button main" disabled={busy.value} onClick={pay}>
             {strings.pay(formatMoney(item.budget!, item.currency!))}
           </button>
@@ -121,7 +156,7 @@ function Actions({ item }: { item: AdItem }) {
             {strings.upload}
           </button>
         )}
-        {['DRAFT', 'RUNNING', 'REJECTED'].includes(item.status!) && (
+        {enabled && ['DRAFT', 'RUNNING', 'REJECTED'].includes(item.status!) && (
           <button class="button" onClick={() => openSheet(() => <AdForm item={item} />)}>
             {t.edit}
           </button>

@@ -129,6 +129,7 @@ function Review({ form: { invoice = {}, provider }, order, show }: ReviewProps) 
       <Price label={strings.total} amount={totalOf(prices)} invoice={invoice} strong />
       {invoice.test && <p class="small payment-notice">{strings.testHint}</p>}
       <p class="small soft">{strings.providerNotice(provider!)}</p>
+      <p class="small soft">{strings.refundNotice}</p>
       <Footer error={error}>
         <button type="button" class="button" disabled={busy} onClick={() => show()}>
           {strings.back}

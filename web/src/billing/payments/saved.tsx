@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { httpCall } from '../../api/http.ts';
 import { call } from '../../api/socket.ts';
 import type { SavedPaymentDataResponse } from '@kith/sdk/types';
 import { t } from '../../i18n/index.ts';
@@ -39,11 +40,16 @@ function PaymentData() {
   };
   const { order_info, providers = [] } = saved.value ?? {};
   useEffect(() => void run(() => fetch().then(show))(), []);
+  useEffect(() => {
+    // A checkout may have been paid. The provider's webhook makes up for a failed refresh.
+    if (premium.value.state === 'AWAITING_CHECKOUT') httpCall('Premium.Refresh', {}).catch(() => {});
+  }, []);
   usePolling(
     providers.some((p) => p.status === 'DELETING'),
     fetch,
     show,
   );
+  const { state } = premium.value;
   const statuses: Record<string, string> = {
     SAVED: strings.cardsSaved,
     DELETING: strings.cardsDeleting,
@@ -54,7 +60,8 @@ function PaymentData() {
     <Sheet title={strings.deleteData}>
       <div class="form scroll payment-form">
         <p class="soft">{strings.deleteDataHint}</p>
-        {premium.value.state && <p class="soft">{strings.cancelsPremium}</p>}
+        {(state === 'RENEWING' || state === 'NOT_RENEWING') && <p class="soft">{strings.cancelsPremium}</p>}
+        {state === 'PAST_DUE' && <p class="soft">{strings.cancelsUnpaidPremium}</p>}
         {saved.value && (
           <ul class="rows" aria-live="polite">
             <li>

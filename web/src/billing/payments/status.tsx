@@ -44,6 +44,7 @@ export function OrderStatus({ order, restart }: { order: Order; restart: () => v
 }
 
 function describe({ state, failure, error_message }: Order): [icon: IconName, title: string, ...lines: string[]] {
+  if (state === 'REFUNDED') return ['check', strings.refunded, strings.notDelivered];
   switch (failure ?? state) {
     case 'AWAITING_SHIPPING':
       return ['clock', strings.awaitingShipping];
@@ -60,6 +61,8 @@ function describe({ state, failure, error_message }: Order): [icon: IconName, ti
       return ['warn', strings.failed, error_message!, strings.notCharged];
     case 'BOT_TIMEOUT':
       return ['warn', strings.failed, strings.botTimeout, strings.notCharged];
+    case 'NOT_DELIVERED':
+      return ['clock', strings.failed, strings.notDelivered, strings.refunding];
     case 'PAYMENT_FAILED':
       return ['warn', strings.failed, strings.paymentFailed, strings.notCharged];
     default:

@@ -11,6 +11,7 @@ import { archived, chats } from '../../store/state.ts';
 import { RowLabel, Switch } from '../../ui/rows.tsx';
 import { confirm, Sheet } from '../../ui/sheet.tsx';
 import { useFolderCommand } from './command.tsx';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's limit on the length of a name. */
@@ -22,8 +23,9 @@ type ChatList = 'included_ids' | 'excluded_ids';
 /** FolderEditor creates the folder if it has no ID. It calls `done` after saving. */
 export function FolderEditor({ folder, done }: { folder: ChatFolder; done: () => void }) {
   const { folder_id } = folder;
-  const name = useSignal(folder.name ?? '');
-  const rules = useSignal(folder.rules ?? {});
+  const form = `folder ${folder_id ?? folder.name ?? ''}`;
+  const name = useDraft(form, 'name', folder.name ?? '', true);
+  const rules = useDraft(form, 'rules', folder.rules ?? {}, true);
   const picking = useSignal<ChatList | undefined>(undefined);
   const { run, notice } = useFolderCommand();
   const { chat_types = [], included_ids = [] } = rules.value;
@@ -49,7 +51,9 @@ export function FolderEditor({ folder, done }: { folder: ChatFolder; done: () =>
   const save = async (e: Event) => {
     e.preventDefault();
     const fields = { name: name.value, rules: rules.value };
-    if (await (folder_id ? run('Folders.Update', { folder_id, ...fields }) : run('Folders.Create', fields))) done();
+    if (!(await (folder_id ? run('Folders.Update', { folder_id, ...fields }) : run('Folders.Create', fields)))) return;
+    clearDraft(form);
+    done();
   };
   const remove = () =>
     confirm(strings.deleteTitle, strings.deleteHint, t.delete, () => void enqueue('Folders.Delete', { folder_id }));

@@ -1,24 +1,28 @@
 // The sheet for editing the name, photo and description of a group or channel.
 
-import { useSignal } from '@preact/signals';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { usePhotoField } from './photo-field.tsx';
 
 export const editGroupSheet = (group: GetGroupResponse) => () => {
-  const name = useSignal(group.name ?? '');
-  const announcementText = useSignal(group.announcement ?? '');
-  const photo = usePhotoField(group);
+  const form = `group ${group.conversation_id}`;
+  const name = useDraft(form, 'name', group.name ?? '', true);
+  const announcementText = useDraft(form, 'announcement', group.announcement ?? '', true);
+  const photo = usePhotoField(form, group);
   const save = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    void enqueue('Groups.Change', {
-      conversation_id: group.conversation_id!,
-      name: name.value.trim(),
-      announcement: announcementText.value.trim(),
-    });
+    void submitDraft(
+      form,
+      enqueue('Groups.Change', {
+        conversation_id: group.conversation_id!,
+        name: name.value.trim(),
+        announcement: announcementText.value.trim(),
+      }),
+    );
     photo.save(group.conversation_id!);
   };
   const title = group.type === 'CHANNEL' ? t.editChannel : t.editGroup;

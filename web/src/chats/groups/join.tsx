@@ -13,7 +13,7 @@ import { openPerson } from '../../components/loaders/profiles.tsx';
 import { PublicChat } from './public-chat.tsx';
 import { closeChat, navigate, route, toChat, toTribe } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
-import { discard, enqueue, type OutboxItem } from '../../store/outbox.ts';
+import { enqueue, type OutboxItem } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { onEvent, scheduleSync } from '../../store/sync.ts';
@@ -21,6 +21,8 @@ import { formatFutureTime, t } from '../../i18n/index.ts';
 import { invitations } from '../../store/invitations.ts';
 import { GroupHeader } from './header.tsx';
 import { departures } from './presence.ts';
+import { discardWithUndo } from '../../components/unsend.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 export function JoinScreen({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
@@ -178,7 +180,7 @@ function JoinRequestForm({
   link?: string;
   done: () => void;
 }) {
-  const text = useSignal('');
+  const text = useDraft(`join ${conversation_id}`, 'text', '');
   const question = useSignal('');
   useEffect(() => {
     if (type === 'TRIBE')
@@ -193,7 +195,10 @@ function JoinRequestForm({
     e.preventDefault();
     (requested
       ? enqueue('Groups.WithdrawRequest', { conversation_id })
-      : enqueue('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })
+      : submitDraft(
+          `join ${conversation_id}`,
+          enqueue('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() }),
+        )
     ).then(done, done);
   };
   return (
@@ -231,7 +236,6 @@ function JoinRequestForm({
 function UnsentMessage({
   sending: {
     id,
-    parts,
     request: { content },
   },
 }: {
@@ -248,10 +252,7 @@ function UnsentMessage({
             {t.copy}
           </button>
         )}
-        <button
-          class="button"
-          onClick={async () => (parts ? (await import('../../messaging/files/send.ts')).cancel(id) : discard(id))}
-        >
+        <button class="button" onClick={() => void discardWithUndo(id)}>
           {t.discard}
         </button>
       </p>

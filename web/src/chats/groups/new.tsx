@@ -24,6 +24,7 @@ import { hasOwnPage, openOwnPage } from '../../store/follows.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { Slot } from '../../ui/slot.tsx';
 
 /** afterClosing returns a handler that closes the sheet and then acts. */
@@ -112,9 +113,11 @@ const CreateRows = () => (
   </>
 );
 
+const formOf = (channel: boolean) => (channel ? 'channel new' : 'group new');
+
 /** NewGroup asks for the first members of a group or channel, who are optional, and then for its name. */
 function NewGroup({ channel }: { channel: boolean }) {
-  const chosen = useSignal<readonly string[]>([]);
+  const chosen = useDraft<readonly string[]>(formOf(channel), 'members', []);
   const query = useSignal('');
   const naming = useSignal(false);
   const next = () => {
@@ -140,24 +143,28 @@ function NewGroup({ channel }: { channel: boolean }) {
 }
 
 function Name({ channel, chosen, back }: { channel: boolean; chosen: readonly string[]; back: () => void }) {
-  const name = useSignal('');
-  const open = useSignal(false);
-  const wantsEncryption = useSignal(false);
+  const form = formOf(channel);
+  const name = useDraft(form, 'name', '');
+  const open = useDraft(form, 'open', false);
+  const wantsEncryption = useDraft(form, 'encrypted', false);
   const canEncrypt = !channel && deviceState.value !== 'unavailable';
   const encrypted = wantsEncryption.value;
   const joinable = open.value && !encrypted;
   const busy = useSignal(false);
   const refused = useSignal('');
-  const photo = usePhotoField();
+  const photo = usePhotoField(form);
   const create = async (e: Event) => {
     e.preventDefault();
     if (busy.value || !name.value.trim()) return;
     busy.value = true;
     try {
       const made = { name: name.value.trim() };
-      const { conversation_id = 0 } = channel
-        ? await enqueue('Channels.Create', { ...made, public: open.value })
-        : await enqueue('Groups.Create', { ...made, encrypted, join_rule: joinable ? 'OPEN' : 'INVITED' });
+      const { conversation_id = 0 } = await submitDraft(
+        form,
+        channel
+          ? enqueue('Channels.Create', { ...made, public: open.value })
+          : enqueue('Groups.Create', { ...made, encrypted, join_rule: joinable ? 'OPEN' : 'INVITED' }),
+      );
       photo.save(conversation_id);
       closeSheet();
       navigate(toChat(conversation_id));

@@ -11,15 +11,16 @@ import { strings as fileStrings } from '../../messaging/files/strings.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { GroupAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
+import { useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /**
  * usePhotoField returns the `field`, a `cropper` that replaces the form while it is defined, and `save`,
  * which uploads the chosen photo in the background.
  */
-export function usePhotoField(group?: GetGroupResponse) {
+export function usePhotoField(form: string, group?: GetGroupResponse) {
   const picked = useSignal<{ file: File; image: HTMLImageElement } | undefined>(undefined);
-  const chosen = useSignal<Blob | null | undefined>(undefined); // null removes the current photo.
+  const chosen = useDraft<Blob | null | undefined>(form, 'photo', undefined); // null removes the current photo.
   const unreadable = useSignal(false);
   // Switching between the form and the cropper removes the focused element.
   useLayoutEffect(() => document.querySelector<HTMLElement>('dialog[open] [autofocus]')?.focus(), [picked.value]);

@@ -11,10 +11,11 @@ import { navigate, toChat } from '../../route.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import './rooms.css';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 export function NewRoom() {
-  const name = useSignal('');
+  const name = useDraft('room new', 'name', '');
   const busy = useSignal(false);
   const refused = useSignal('');
   const own = usePages<GetRoomResponse>(
@@ -25,7 +26,10 @@ export function NewRoom() {
     e.preventDefault();
     busy.value = true;
     try {
-      const { conversation_id = 0 } = await enqueue('Rooms.Create', { name: name.value.trim() });
+      const { conversation_id = 0 } = await submitDraft(
+        'room new',
+        enqueue('Rooms.Create', { name: name.value.trim() }),
+      );
       closeSheet();
       navigate(toChat(conversation_id, 'room'));
     } catch (error) {

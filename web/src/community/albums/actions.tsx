@@ -1,6 +1,5 @@
 // Album actions: creating and editing an album, uploading photos, and the per-photo buttons in the viewer.
 
-import { useSignal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import { randomId } from '../../api/session.ts';
 import type { AlbumItemView, PostItem, Readers } from '@kith/sdk/types';
@@ -21,6 +20,7 @@ import { report } from '../../components/loaders/cases.ts';
 import { toPost } from '../tribes/common.tsx';
 import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** These match the server's limits. */
@@ -33,6 +33,7 @@ interface AlbumFields {
 }
 
 function Form({
+  draft,
   name,
   action,
   conversation,
@@ -41,6 +42,7 @@ function Form({
   note,
   done,
 }: {
+  draft: string;
   name: string;
   action: string;
   conversation: number;
@@ -48,9 +50,9 @@ function Form({
   first: AlbumFields;
   /** Describes an audience that the user cannot choose. */
   note?: string;
-  done: (chosen: AlbumFields) => void;
+  done: (chosen: AlbumFields) => Promise<unknown>;
 }) {
-  const chosen = useSignal(first);
+  const chosen = useDraft(draft, 'fields', first, true);
   const { title, shared, readers } = chosen.value;
   const set = (what: Partial<AlbumFields>) => {
     chosen.value = { ...chosen.value, ...what };
@@ -58,7 +60,7 @@ function Form({
   const submit = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    done({ ...chosen.value, title: title.trim() });
+    submitDraft(draft, done({ ...chosen.value, title: title.trim() })).catch(withoutToast);
   };
   return (
     <Sheet title={name}>
@@ -104,12 +106,12 @@ export function create(conversation_id: number, { meetup, title = '' }: { meetup
   const inherits = meetup && meetup.readers?.kind !== 'PUBLIC';
   const page = dialog(conversation_id)?.info?.page_of;
   const done = (chosen: AlbumFields) =>
-    void enqueue('Albums.Create', { conversation_id, about, ...chosen }).then(
-      ({ seq }) => navigate(toPost({ conversation_id, seq })),
-      withoutToast,
+    enqueue('Albums.Create', { conversation_id, about, ...chosen }).then(({ seq }) =>
+      navigate(toPost({ conversation_id, seq })),
     );
   openSheet(() => (
     <Form
+      draft={`album in ${conversation_id} ${about ?? ''}`}
       name={strings.newAlbum}
       action={strings.create}
       conversation={conversation_id}
@@ -124,12 +126,13 @@ export function create(conversation_id: number, { meetup, title = '' }: { meetup
 export const change = ({ conversation_id, seq, title = '', shared = false }: Album, page?: string) =>
   openSheet(() => (
     <Form
+      draft={`album ${conversation_id} ${seq}`}
       name={strings.settings}
       action={t.save}
       conversation={conversation_id}
       page={page}
       first={{ title, shared }}
-      done={(chosen) => void enqueue('Albums.Change', { conversation_id, seq, ...chosen })}
+      done={(chosen) => enqueue('Albums.Change', { conversation_id, seq, ...chosen })}
     />
   ));
 
@@ -212,6 +215,7 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
       {of.by === me.value &&
         action('write', strings.caption, () =>
           promptText({
+            draft: `caption ${conversation_id} ${seq} ${of.id}`,
             title: strings.caption,
             field: strings.caption,
             first: of.caption,

@@ -5,7 +5,7 @@ import type { PostItem } from '@kith/sdk/types';
 import { textOf } from '../../store/message-content.ts';
 import { openFilePicker } from '../../components/file-picker.ts';
 import { uploadProgress } from '../../messaging/files/common.tsx';
-import { cancel } from '../../messaging/files/send.ts';
+import { cancelWithUndo } from '../../messaging/files/send.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { pending, enqueue } from '../../store/outbox.ts';
 import { me } from '../../store/state.ts';
@@ -167,7 +167,7 @@ function Uploads({ album }: { album: Album }) {
       <button
         class="button little"
         onClick={() => {
-          for (const s of all) void cancel(s.id);
+          void cancelWithUndo(...all.map((s) => s.id));
         }}
       >
         {t.cancel}

@@ -22,6 +22,7 @@ import { choose, describeRule, parseRule, rulesFor, type Pattern } from './recur
 import { ruleStrings } from './recurrence/label.tsx';
 import { day, isKnownZone, ownZone, startingAt, wallTime, zoneName, type WallTimeRange } from './times.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import './meetups.css';
 
 /** These match the server's limits. */
@@ -62,9 +63,6 @@ const partOf = <T,>(fields: Signal<T>): FieldProps<T> => ({
   },
 });
 
-/** plans holds the unsent meetup draft for each tribe, in memory only. */
-const plans = new Map<number, Signal<Draft>>();
-
 function blank(): Draft {
   const tomorrow = wallTime(serverNow() + day, ownZone()).slice(0, 10);
   return {
@@ -80,35 +78,30 @@ function blank(): Draft {
 }
 
 export function announce(conversation_id: number) {
-  const plan = plans.get(conversation_id) ?? signal(blank());
-  plans.set(conversation_id, plan);
-  const create = async () => {
-    const { starts, ends, zone, pattern, interval, times, readers } = plan.value;
+  const form = `event ${conversation_id}`;
+  const create = (plan: Draft) => {
+    const { starts, ends, zone, pattern, interval, times, readers } = plan;
     const [, rule] = choose(starts, pattern);
     const recurrence = rule && `${rule};INTERVAL=${interval};COUNT=${Number(times)}`;
     const announced = enqueue('Meetups.Create', {
       conversation_id,
-      ...told(plan.value),
+      ...told(plan),
       starts,
       ends,
       zone,
       recurrence,
       readers,
     });
-    plans.delete(conversation_id); // The request is queued. Drop the draft so it can't be submitted twice.
-    await announced.catch((error) => {
-      if (!plans.has(conversation_id)) plans.set(conversation_id, plan);
-      throw error;
-    });
+    return submitDraft(form, announced);
   };
   openSheet(() => {
-    const part = partOf(plan);
+    const part = partOf(useDraft(form, 'plan', blank()));
     return (
       <Form
         title={strings.newEvent}
         action={strings.announce}
         ready={Boolean(part.now.title.trim()) && isValidAudience(part.now.readers)}
-        save={create}
+        save={() => create(part.now)}
         note={ofPosts.visibleTo[readersOf(part.now.readers.kind, false)]}
       >
         <DescriptionFields {...part} />
@@ -127,9 +120,9 @@ export function announce(conversation_id: number) {
  * rest, and because a location change notifies everyone who responded.
  */
 export function change({ g, renew }: MeetupState) {
-  const fields = signal(fieldsOf(g));
-  const save = async () => {
-    const [before, after] = [told(fieldsOf(g)), told(fields.value)];
+  const form = `event ${g.conversation_id} ${g.seq}`;
+  const save = async (fields: Fields) => {
+    const [before, after] = [told(fieldsOf(g)), told(fields)];
     const changed = Object.entries(after).filter(([key, value]) => value !== before[key as keyof typeof before]);
     if (changed.length)
       await enqueue('Meetups.Change', {
@@ -138,16 +131,24 @@ export function change({ g, renew }: MeetupState) {
         ...Object.fromEntries(changed),
       }).then(renew);
   };
-  openSheet(() => (
-    <Form title={strings.editEvent} action={t.save} ready={Boolean(fields.value.title.trim())} save={save}>
-      <DescriptionFields {...partOf(fields)} />
-      <VenueFields {...partOf(fields)} />
-      <p class="small soft">
-        {g.dates! > 1 && `${strings.forAllDates} `}
-        {strings.changeDescription}
-      </p>
-    </Form>
-  ));
+  openSheet(() => {
+    const fields = useDraft(form, 'fields', fieldsOf(g), true);
+    return (
+      <Form
+        title={strings.editEvent}
+        action={t.save}
+        ready={Boolean(fields.value.title.trim())}
+        save={() => submitDraft(form, save(fields.value))}
+      >
+        <DescriptionFields {...partOf(fields)} />
+        <VenueFields {...partOf(fields)} />
+        <p class="small soft">
+          {g.dates! > 1 && `${strings.forAllDates} `}
+          {strings.changeDescription}
+        </p>
+      </Form>
+    );
+  });
 }
 
 export function reschedule({
@@ -203,7 +204,7 @@ function Form({
   title: string;
   action: string;
   ready: boolean;
-  save: () => Promise<void>;
+  save: () => Promise<unknown>;
   note?: string;
   children: ComponentChildren;
 }) {

@@ -23,6 +23,7 @@ import { toList, toPost, type Rights } from './common.tsx';
 import { authorOf, isAlbum } from './post.tsx';
 import type { ThreadContext } from './thread.tsx';
 import { translate } from './translation.tsx';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { publicLink, serverUrl } from '../../api/platform.ts';
 
@@ -103,6 +104,7 @@ export function postMenu(
         name: strings.toFolder,
         act: () =>
           promptText({
+            draft: `folder of ${conversation_id} ${seq}`,
             title: strings.toFolder,
             field: strings.folder,
             first: kept.folder,
@@ -124,7 +126,14 @@ export function postMenu(
         icon: 'bin',
         name: t.delete,
         bad: true,
-        act: () => askDelete(strings.deletePost, strings.deletePostDescription, !mine && !item.page_of, remove),
+        act: () =>
+          askDelete(
+            `${conversation_id} ${seq}`,
+            strings.deletePost,
+            strings.deletePostDescription,
+            !mine && !item.page_of,
+            remove,
+          ),
       },
     ],
     undefined,
@@ -158,6 +167,7 @@ export function commentMenu(
       bad: true,
       act: () =>
         askDelete(
+          `${thread} ${c.seq}`,
           strings.deleteComment,
           strings.deleteCommentDescription,
           !mine && !item.page_of && rights.includes('DELETE_MESSAGES'),
@@ -169,6 +179,7 @@ export function commentMenu(
 
 /** askDelete confirms a deletion. Moderators must also enter a reason. */
 function askDelete(
+  subject: string,
   title: string,
   description: string,
   moderates: boolean,
@@ -176,6 +187,7 @@ function askDelete(
 ) {
   if (moderates)
     promptText({
+      draft: `deletion of ${subject}`,
       title,
       description: `${description} ${strings.authorReadsReason}`,
       field: strings.reason,
@@ -291,6 +303,7 @@ export function shareMenu(
 }
 
 interface PromptOptions {
+  draft: string; // Identifies the prompt's draft.
   title: string;
   description?: string;
   field: string;
@@ -305,14 +318,24 @@ interface PromptOptions {
  * promptText opens a sheet with one text field. The sheet stays open until `done` succeeds, so an error
  * doesn't lose the input.
  */
-export const promptText = ({ title, description, field, first = '', most, action, optional, done }: PromptOptions) =>
+export const promptText = ({
+  draft,
+  title,
+  description,
+  field,
+  first = '',
+  most,
+  action,
+  optional,
+  done,
+}: PromptOptions) =>
   openSheet(() => {
-    const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];
+    const [text, busy, wrong] = [useDraft(draft, 'text', first, true), useSignal(false), useSignal('')];
     const submit = (e: Event) => {
       e.preventDefault();
       if (busy.value) return;
       busy.value = true;
-      done(text.value.trim()).then(closeSheet, (error: Error) => {
+      submitDraft(draft, done(text.value.trim())).then(closeSheet, (error: Error) => {
         [busy.value, wrong.value, lastError.value] = [false, error.message, ''];
       });
     };

@@ -30,6 +30,7 @@ import { useField } from './field.tsx';
 import { media, type Rights } from './common.tsx';
 import { readersOf } from './post.tsx';
 import { withHashtags } from './tags.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** These match the server's limits. */
@@ -48,15 +49,19 @@ const blank: Draft = { text: '', images: [], readers: { kind: 'MEMBERS' } };
 const drafts = new Map<number, Promise<Signal<Draft>>>();
 
 /**
- * begun loads a conversation's post draft and saves it to the device on every change. The audience is
- * saved with it, but attached images are lost on reload.
+ * begun loads a conversation's post draft and saves it to the device on every change. Its images have
+ * their own row, so that typing does not rewrite them.
  */
 async function begun(conversation: number) {
   const key = `post:${conversation}`;
-  const draft = signal({ ...blank, ...(await load<Draft>(key)).get(key) });
+  const imagesKey = `post-images:${conversation}`;
+  let savedImages = (await load<Draft['images']>(imagesKey)).get(imagesKey) ?? [];
+  const draft = signal({ ...blank, ...(await load<Draft>(key)).get(key), images: savedImages });
   effect(() => {
-    const { text, marks, link, poll, readers } = draft.value;
-    void save(key, text || link || poll ? { text, marks, link, poll, readers } : undefined);
+    const { text, marks, link, poll, readers, images } = draft.value;
+    void save(key, text || link || poll || images.length ? { text, marks, link, poll, readers } : undefined);
+    if (images !== savedImages) void save(imagesKey, images.length ? images : undefined);
+    savedImages = images;
   });
   return draft;
 }
@@ -79,6 +84,7 @@ export async function openPostEditor(d: Dialog, rights: Rights, { files = [], po
 
 /** addImages attaches images to the draft. It also accepts videos if the user has the SEND_VIDEOS right. */
 async function addImages(draft: Signal<Draft>, rights: Rights, files: File[]) {
+  if (!files.length) return;
   const all = await Promise.all(files.slice(0, maxImages + 1).map(inspectFile));
   const videos = rights.includes('SEND_VIDEOS');
   const fits = (f: PickedFile) => f.kind === 'image' || (f.kind === 'video' && videos);
@@ -385,8 +391,9 @@ function ReaderPicker({
  */
 export function edit(item: PostItem, renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content: old = {} } = item;
-  const draft = signal(toMarkdown(textOf(old)));
+  const form = `post ${conversation_id} ${seq}`;
   const Edit = () => {
+    const draft = useDraft(form, 'text', toMarkdown(textOf(old)), true);
     const ready = Boolean(draft.value.text.trim() || itemsOf(old).length || old.post?.link || takesCaption(old));
     const submit = (e: Event, parse = parseMarkdown) => {
       e.preventDefault();
@@ -398,7 +405,7 @@ export function edit(item: PostItem, renew: () => Promise<void>) {
         : old.text
           ? { text: words }
           : withCaption(old, words);
-      enqueue('Messages.Edit', { conversation_id, seq, content }).then(renew, () => openSheet(Edit));
+      submitDraft(form, enqueue('Messages.Edit', { conversation_id, seq, content })).then(renew, () => openSheet(Edit));
     };
     return (
       <Sheet title={strings.editPost}>

@@ -18,6 +18,7 @@ import { navigate, toTribe } from '../../route.ts';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
 import { Cover, errorMessage } from './common.tsx';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 export const createTribe = () => openSheet(() => <Form />);
@@ -96,8 +97,9 @@ async function save(
 }
 
 function Form({ old }: { old?: GetTribeResponse }) {
-  const fields = useSignal(fieldsOf(old));
-  const cover = useSignal<File | null | undefined>(undefined); // null removes the current cover.
+  const form = `tribe ${old?.conversation_id ?? 'new'}`;
+  const fields = useDraft(form, 'fields', fieldsOf(old), Boolean(old));
+  const cover = useDraft<File | null | undefined>(form, 'cover', undefined); // null removes the current cover.
   const [busy, locating, wrong] = [useSignal(false), useSignal(false), useSignal('')];
   const now = fields.value;
   const set = (what: Partial<Fields>) => {
@@ -108,7 +110,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
     if (busy.value) return;
     busy.value = true;
     try {
-      const conversation = await save(old, now, cover.value);
+      const conversation = await submitDraft(form, save(old, now, cover.value));
       closeSheet();
       if (!old) navigate(toTribe(conversation));
     } catch (error) {

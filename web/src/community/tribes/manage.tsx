@@ -92,6 +92,7 @@ export const askToJoin = (
   renew: () => Promise<void>,
 ) =>
   promptText({
+    draft: `join ${conversation_id}`,
     title: strings.askToJoin,
     description: question || strings.askToJoinDescription,
     field: question ? strings.yourAnswer : strings.fewWords,
@@ -130,6 +131,7 @@ function Chats({ tribe, renew }: Props) {
   const { conversation_id, groups, rights } = tribe;
   const create = () =>
     promptText({
+      draft: `chat in ${conversation_id}`,
       title: strings.newChat,
       description: strings.chatsSay,
       field: t.name,

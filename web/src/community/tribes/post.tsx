@@ -22,7 +22,7 @@ import { isPoll } from '../../messaging/messages/polls.ts';
 import { MessageText } from '../../components/text/message-text.tsx';
 import { openPerson } from '../../components/loaders/profiles.tsx';
 import type { Message } from '@kith/sdk/log';
-import { resend, discard, pending, enqueue, uploading, type OutboxItem } from '../../store/outbox.ts';
+import { resend, pending, enqueue, uploading, type OutboxItem } from '../../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../../store/state.ts';
 import { formatShortTime, formatDateTime, formatNumber, t } from '../../i18n/index.ts';
 import { activity, samePost } from '../../store/tribe-activity.ts';
@@ -31,6 +31,7 @@ import { favourites } from './state.ts';
 import { makeTabbable, errorMessage, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
 import { Translation } from './translation.tsx';
 import { useViewTracking } from './views.ts';
+import { discardWithUndo } from '../../components/unsend.ts';
 import { strings } from './strings.ts';
 
 /**
@@ -447,7 +448,6 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
     id,
     error,
     held,
-    parts,
     request: { content },
   } = sending;
   const { text } = textOf(content);
@@ -474,12 +474,7 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
         </button>
       )}
       {(error || held || uploading(sending)) && (
-        <button
-          class="button little"
-          onClick={() =>
-            parts ? void import('../../messaging/files/send.ts').then((m) => void m.cancel(id)) : discard(id)
-          }
-        >
+        <button class="button little" onClick={() => void discardWithUndo(id)}>
           {t.discard}
         </button>
       )}

@@ -36,6 +36,7 @@ import { recordVisit } from './state.ts';
 import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';
 import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, usePost } from './post.tsx';
 import { Translation } from './translation.tsx';
+import { useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's default limit on comment length, in characters. */
@@ -50,7 +51,11 @@ const orders: Order[] = ['OLDEST', 'LATEST', 'HOT'];
 interface CommentDraft extends RichText {
   answers?: CommentItem;
   edits?: CommentItem;
+  interrupted?: CommentDraft; // With `edits`, the new comment that the user was writing.
 }
+
+/** withoutEdit returns the draft of the new comment, which an edit only sets aside. */
+const withoutEdit = (draft: CommentDraft) => (draft.edits ? (draft.interrupted ?? { text: '' }) : draft);
 
 /** ThreadContext is the state shared by all comments on a post. */
 export interface ThreadContext {
@@ -66,9 +71,6 @@ export interface ThreadContext {
   deletes?: boolean;
   total: number;
 }
-
-/** drafts holds the unsent comment for each post, in memory only. */
-const drafts = new Map<string, CommentDraft>();
 
 export function OpenPost({
   conversation: conversation_id,
@@ -90,7 +92,7 @@ export function OpenPost({
   );
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
-  const begun = useSignal<CommentDraft>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
+  const begun = useDraft<CommentDraft>(`comment ${conversation_id} ${seq}`, 'text', { text: '' });
   const denial = useSignal<string | undefined>(undefined); // Why the user can't comment, or '' if they can.
   const unread = activity.value.find((n) => n.unread && samePost(n, { conversation_id, seq }));
   const [opened, query] = [useRef(serverNow()).current, soughtNow()];
@@ -98,8 +100,6 @@ export function OpenPost({
     const was = document.activeElement as HTMLElement;
     back.current!.focus();
     return () => {
-      if (begun.value.text) drafts.set(`${conversation_id} ${seq}`, begun.value);
-      else drafts.delete(`${conversation_id} ${seq}`);
       requestAnimationFrame(() => {
         if (document.activeElement === document.body) was.focus({ preventScroll: true });
       });
@@ -120,6 +120,7 @@ export function OpenPost({
   useEvents((event) => {
     if (event.type === 'AccessChanged' && event.conversation === thread) throttled(renew, thread);
   });
+  const unsent = withoutEdit(begun.value).text;
   const inPublic = item?.readers?.kind === 'PUBLIC';
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (
@@ -158,12 +159,12 @@ export function OpenPost({
               <EmptyState icon="lock" title={strings.notForYou} description={strings.notForYouDescription} />
             )}
             {item === null && thread ? <FailedItems all={pending('Messages.Send', thread)} /> : null}
-            {item === null && begun.value.text && !begun.value.edits && (
+            {item === null && unsent && (
               <article class="card post-card" aria-label={t.wasNotSent}>
-                <p class="plain-text">{begun.value.text}</p>
+                <p class="plain-text">{unsent}</p>
                 <footer class="actions send-status">
                   <p class="small faint">{t.wasNotSent}</p>
-                  <button class="button little" onClick={() => void navigator.clipboard.writeText(begun.value.text)}>
+                  <button class="button little" onClick={() => void navigator.clipboard.writeText(unsent)}>
                     {t.copy}
                   </button>
                 </footer>
@@ -472,11 +473,11 @@ function Comment({
   const { item, thread, begun } = talk;
   const edit = pending('Messages.Edit', thread).findLast((s) => s.request.seq === c.seq);
   const answer = () => {
-    begun.value = { ...(begun.value.edits ? { text: '' } : begun.value), answers: c };
+    begun.value = { ...withoutEdit(begun.value), answers: c };
     focus();
   };
   const change = () => {
-    begun.value = { ...toMarkdown(textOf(c.content)), edits: c };
+    begun.value = { ...toMarkdown(textOf(c.content)), edits: c, interrupted: withoutEdit(begun.value) };
     focus();
   };
   return (
@@ -564,17 +565,17 @@ function CommentComposer({
   const { answers, edits, text } = begun.value;
   const field = useField(conversation, begun);
   const stop = () => {
-    begun.value = edits ? { text: '' } : { ...begun.value, answers: undefined };
+    begun.value = edits ? withoutEdit(begun.value) : { ...begun.value, answers: undefined };
   };
   const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
     if (!text.trim()) return;
     const written = begun.value;
     const content = { text: asText(parse(written)) };
-    begun.value = { text: '' };
+    begun.value = edits ? withoutEdit(written) : { text: '' };
     if (edits)
       enqueue('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => {
-        if (!begun.value.text) begun.value = written;
+        if (!begun.value.edits) begun.value = { ...written, interrupted: begun.value };
       });
     else void enqueue('Messages.Send', { conversation_id, content, ...(answers && { reply: { seq: answers.seq } }) });
   };

@@ -50,7 +50,8 @@ export const withReauthentication = (then: () => unknown) =>
 
 function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean) {
   const has = (method: SignInMethod) => all.find((c) => c.method === method);
-  const use = (proof: Proof) => httpCall('Credentials.Confirm', { proof, installation: installation() }).then(then);
+  const use = (proof: Proof) =>
+    httpCall('Credentials.Confirm', { proof, installation: installation() }).then(() => then());
   const second = has('SECOND_PASSWORD');
   const password = second ?? has('PASSWORD');
   const addresses = second ? [has('RECOVERY_MAIL')] : [has('MAIL'), has('PHONE')];

@@ -8,6 +8,7 @@ import { call, disconnect, connected, type KithError } from '../../api/socket.ts
 import { clearSession, inPortal } from '../../api/session.ts';
 import type { DeletionPolicyResponse } from '@kith/sdk/types';
 import { Icon, type IconName } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { deletedRoute } from '../accounts/close-codes.ts';
 import { stopPush } from '../../messaging/push/entry.ts';
@@ -70,6 +71,9 @@ export function DeleteAccount() {
       <form class="form scroll" onSubmit={go}>
         <Consequences title={strings.whatIsDeleted} icon="bin" items={deleted} />
         <Consequences title={strings.whatIsKept} icon="check" items={kept} />
+        {!inPortal && (
+          <Lazy load={() => import('../../billing/ads/deletion-notes.tsx')} name="DeletionNotes" props={{}} quiet />
+        )}
         <p class="small">{seconds ? strings.backFor(formatDuration(seconds)) : strings.noWayBack}</p>
         <p class="small soft" id="confirmation">
           {username ? strings.typeUsername(username) : strings.typeCode(code)}

@@ -8,7 +8,7 @@ import type { OutboxItem } from '../../store/outbox.ts';
 import { formatBytes } from '../../i18n/index.ts';
 import type { FileError } from './fetch.ts';
 import './files.css';
-import { blobsOf, cancel, progress } from './send.ts';
+import { blobsOf, cancelWithUndo, progress } from './send.ts';
 import { strings } from './strings.ts';
 
 /** decodeBase64 decodes a bytes field of an API response. */
@@ -66,7 +66,7 @@ export function ProgressRing({ sending }: { sending: OutboxItem }) {
       <svg viewBox="0 0 40 40" role="progressbar" aria-label={strings.uploading} aria-valuenow={percent}>
         <circle cx="20" cy="20" r="16.5" pathLength="100" stroke-dasharray={`${Math.max(2, percent)} 100`} />
       </svg>
-      <button tabIndex={-1} aria-label={strings.cancelUpload} onClick={() => void cancel(sending.id)}>
+      <button tabIndex={-1} aria-label={strings.cancelUpload} onClick={() => void cancelWithUndo(sending.id)}>
         <Icon name="x" small />
       </button>
     </span>

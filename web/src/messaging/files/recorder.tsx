@@ -3,12 +3,13 @@
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../../ui/icons.tsx';
+import { offerUndo } from '../../ui/undo.tsx';
 import { lastError } from '../../store/outbox.ts';
 import { beforeErase } from '../../store/persist.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { pauseOthers, useObjectUrl } from './common.tsx';
 import { maxDuration, Recording } from './recording.ts';
-import { recordingIn } from './recordings.ts';
+import { recordingIn, restoreRecording, storeRecording, type UnsentRecording } from './recordings.ts';
 import { sendVoice } from './send.ts';
 import { Waveform } from './voice.tsx';
 import { resampled } from './waveform.ts';
@@ -22,7 +23,7 @@ const minDuration = 400;
 
 export function startRecording(conversation: number) {
   try {
-    recordingIn(conversation).value ??= new Recording();
+    recordingIn(conversation).value ??= new Recording((audio) => storeRecording(conversation, audio));
   } catch {
     lastError.value = strings.noRecorder; // Some WebKit builds have a MediaRecorder without codecs.
     return;
@@ -34,7 +35,7 @@ function resume(conversation: number) {
   pauseOthers();
   for (const [id, other] of recordingIn.all()) if (id !== conversation) other.value?.pause();
   const recording = recordingIn(conversation).value!;
-  recording.resume().catch((error: Error) => {
+  recording.resume?.().catch((error: Error) => {
     lastError.value = error.name === 'NotAllowedError' ? strings.micRefused : strings.noMic;
     if (!recording.duration.value) void finish(conversation);
   });
@@ -44,21 +45,32 @@ function resume(conversation: number) {
 function finish(conversation: number) {
   const recording = recordingIn(conversation).value;
   recordingIn(conversation).value = undefined;
+  storeRecording(conversation);
   return recording?.finish();
+}
+
+async function discard(conversation: number, { duration, levels }: UnsentRecording) {
+  const sound = await finish(conversation);
+  if (!sound?.size || duration.value < minDuration) return;
+  const audio = { sound, duration: duration.value, levels };
+  offerUndo(() => {
+    if (!recordingIn(conversation).value) storeRecording(conversation, audio);
+    restoreRecording(conversation, audio);
+  });
 }
 
 beforeErase.add(async () => {
   for (const [conversation] of recordingIn.all()) void finish(conversation);
 });
 
-async function send(conversation: number, { duration, levels }: Recording) {
+async function send(conversation: number, { duration, levels }: UnsentRecording) {
   const sound = await finish(conversation);
   if (!sound?.size || duration.value < minDuration) return;
   const waveform = resampled(levels, bars.sent).map((level) => Math.round(level * 255));
   sendVoice(conversation, sound, duration.value, btoa(String.fromCharCode(...waveform)));
 }
 
-export function Recorder({ conversation, recording }: { conversation: number; recording: Recording }) {
+export function Recorder({ conversation, recording }: { conversation: number; recording: UnsentRecording }) {
   const box = useRef<HTMLDivElement>(null);
   const paused = recording.paused.value;
   useLayoutEffect(() => {
@@ -80,12 +92,12 @@ export function Recorder({ conversation, recording }: { conversation: number; re
       onKeyDown={(e) => {
         if (e.key !== 'Escape' || paused) return; // During a pause, Escape leaves the chat and keeps the recording.
         e.preventDefault();
-        void finish(conversation);
+        void discard(conversation, recording);
       }}
     >
-      <Control icon="bin" name={strings.discardRecording} act={() => void finish(conversation)} />
+      <Control icon="bin" name={strings.discardRecording} act={() => void discard(conversation, recording)} />
       {paused ? <Preview recording={recording} /> : <Progress recording={recording} />}
-      {recording.duration.peek() < maxDuration && (
+      {recording.resume && recording.duration.peek() < maxDuration && (
         <Control
           icon={paused ? 'mic' : 'pause'}
           name={paused ? strings.resumeRecording : strings.pauseRecording}
@@ -111,7 +123,7 @@ const Control = ({ icon, name, act }: { icon: IconName; name: string; act: () =>
   </button>
 );
 
-const Progress = ({ recording: { duration, levels } }: { recording: Recording }) => (
+const Progress = ({ recording: { duration, levels } }: { recording: UnsentRecording }) => (
   <>
     <i class={duration.value ? 'live on' : 'live'} />
     <span class="num" role="timer">
@@ -125,7 +137,7 @@ const Progress = ({ recording: { duration, levels } }: { recording: Recording })
   </>
 );
 
-function Preview({ recording: { duration, levels, preview } }: { recording: Recording }) {
+function Preview({ recording: { duration, levels, preview } }: { recording: UnsentRecording }) {
   const url = useObjectUrl(preview.value);
   const audio = useRef<HTMLAudioElement>(null);
   const playing = useSignal(false);

@@ -1,6 +1,7 @@
 // Records a voice message. The microphone is open only while recording, and is released during a pause.
 
 import { signal } from '@preact/signals';
+import type { Audio, UnsentRecording } from './recordings.ts';
 
 /** The interval between the samples of the waveform, in ms. */
 const sampleInterval = 60;
@@ -8,7 +9,10 @@ const sampleInterval = 60;
 /** maxDuration is the time after which a recording pauses for good, in case it was left running. In ms. */
 export const maxDuration = 30 * 60_000;
 
-export class Recording {
+/** How often the audio so far is handed over, in ms. A crash loses at most this much. */
+const saveInterval = 2000;
+
+export class Recording implements UnsentRecording {
   readonly paused = signal(false);
   /** The recorded time, in ms. */
   readonly duration = signal(0);
@@ -25,7 +29,7 @@ export class Recording {
   /** Aborting it releases the microphone. */
   #microphone?: AbortController;
 
-  constructor() {
+  constructor(onProgress: (audio: Audio) => void) {
     // A MediaRecorder cannot change its stream, so it records a node to which each new microphone stream connects.
     const output = new MediaStreamAudioDestinationNode(this.#context, { channelCount: 1 });
     this.#analyser.connect(output);
@@ -34,6 +38,8 @@ export class Recording {
     this.#recorder.ondataavailable = ({ data }) => {
       this.#pieces.push(data);
       if (this.paused.value) this.preview.value = this.#sound();
+      if (!this.#finished.signal.aborted)
+        onProgress({ sound: this.#sound(), duration: this.duration.value, levels: this.levels });
     };
     addEventListener('beforeunload', (event) => event.preventDefault(), { signal: this.#finished.signal });
   }
@@ -88,7 +94,7 @@ export class Recording {
     source.connect(this.#analyser);
     this.preview.value = undefined;
     if (this.#recorder.state === 'paused') this.#recorder.resume();
-    else this.#recorder.start();
+    else this.#recorder.start(saveInterval);
 
     const start = performance.now() - this.duration.value;
     const elapsed = () => Math.round(performance.now() - start);

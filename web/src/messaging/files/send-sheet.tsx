@@ -79,6 +79,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     pendingParser.value = parse;
   };
   const original = useSignal(false);
+  const sent = useRef(false);
   const field = useRef<HTMLTextAreaElement>(null);
   const tools = useTextTools(field, caption.value, (next) => {
     caption.value = next;
@@ -102,6 +103,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     if (!all.length || notOnce) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => composerField()?.focus()); // Runs after the sheet restores focus.
+    sent.current = true;
     if (drafted) setDraft(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as PickedFile[], {
       caption: asText(parse(caption.value)),
@@ -113,6 +115,9 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   useEffect(
     () => () => {
       if (!document.querySelector('.send-form')) offered.value = [];
+      const { text, marks = [] } = caption.value;
+      // A caption that was not sent goes back to the composer.
+      if (!sent.current && drafted && text && text !== draft) setDraft(conversation, { text, entities: [...marks] });
     },
     [],
   );

@@ -11,11 +11,21 @@ import { confirm } from '../../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../../store/drafts.ts';
 import { load, save } from '../../store/persist.ts';
 import { lastSeq } from '@kith/sdk/log';
-import { autoDelete, discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../../store/outbox.ts';
+import {
+  autoDelete,
+  discard,
+  outbox,
+  enqueue,
+  uploading,
+  type PendingFile,
+  type OutboxItem,
+} from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { encryptedPrefix, itemsOf, textOf, withCaption } from '../../store/message-content.ts';
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
+import { requeue } from '../../components/unsend.ts';
+import { offerUndo } from '../../ui/undo.tsx';
 import { strings } from './strings.ts';
 
 /** progress holds the uploaded byte count by outbox item ID. It is shared across tabs. */
@@ -200,11 +210,45 @@ async function sendOriginals({
 }
 
 /** cancel discards a pending message and deletes its uploaded files from the server. */
-export async function cancel(id: string) {
+async function cancel(id: string) {
+  const item = await takeBack(id);
+  if (item) deleteUploads(item);
+}
+
+/** cancelWithUndo is like cancel, but keeps the uploaded files while the user can undo it. */
+export async function cancelWithUndo(...ids: string[]) {
+  const taken: { item: OutboxItem; blobs?: Blob[] }[] = [];
+  await Promise.all(
+    ids.map(async (id) => {
+      const blobs = await blobsOf(id);
+      const item = await takeBack(id);
+      if (item) taken.push({ item, blobs });
+    }),
+  );
+  if (!taken.length) return;
+  const undo = async () => {
+    await Promise.all(taken.map(({ item, blobs }) => save(`blobs:${item.id}`, blobs)));
+    for (const { item, blobs } of taken) {
+      requeue(item);
+      if (blobs) here.set(item.id, blobs);
+    }
+  };
+  const commit = () => {
+    for (const { item } of taken) deleteUploads(item);
+  };
+  offerUndo(() => void undo(), commit);
+}
+
+/** takeBack removes a message from the outbox and returns it, unless it may already be sent. */
+async function takeBack(id: string) {
   const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may have uploaded more.
-  const { parts = [], error } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
-  if (!error && parts.every((p) => p.done)) return; // Too late: the message may already be sent.
+  const item = stored ?? outbox.value.find((s) => s.id === id);
+  if (!item || !(item.error || uploading(item) || outbox.value.some((s) => s.id === id && s.held))) return undefined;
   discard(id);
+  return item;
+}
+
+function deleteUploads({ parts = [] }: OutboxItem) {
   for (const { ref, secret } of parts) {
     if (ref && secret)
       httpCall('EncryptedFiles.Delete', {

@@ -9,7 +9,7 @@ import type { FilePlace } from '@kith/sdk/types';
 import { authorOf } from '../../store/titles.ts';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import { Icon, type IconName } from '../../ui/icons.tsx';
-import { closeSheet, showModal, openSheet } from '../../ui/sheet.tsx';
+import { closeSheet, showModal, openOverSheet, openSheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
 import type { Message } from '@kith/sdk/log';
 import { dialog, nameOf, person } from '../../store/state.ts';
@@ -53,7 +53,7 @@ interface SlideSource {
 }
 
 export const viewSlides = (conversation: number, first: Slide, among: SlideSource) =>
-  openSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
+  openOverSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
 
 /** viewOnce displays a view-once photo. Call Files.Open first. */
 export const viewOnce = (conversation: number, message: Message) =>
@@ -216,10 +216,14 @@ function Viewer({
       <div class="bar">
         <span class="grow" aria-live="polite">
           <b class="truncate" dir="auto">
-            {among ? nameOf(person(message.by!)) : d && authorOf(d, message)}
+            {among ? message.by && nameOf(person(message.by)) : d && authorOf(d, message)}
           </b>
           <span class="small truncate">
-            {unsaved.value ? strings.troubles[unsaved.value] : once ? strings.once : formatDateTime(message.at)}
+            {unsaved.value
+              ? strings.troubles[unsaved.value]
+              : once
+                ? strings.once
+                : message.at > 0 && formatDateTime(message.at)}
           </span>
         </span>
         {item.image && (

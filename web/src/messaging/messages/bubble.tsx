@@ -7,7 +7,7 @@ import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import { loadChatScreens } from '../../components/loaders/encryption.tsx';
 import { botUsername, hasPosts, isService, type Dialog } from '../../store/dialog.ts';
 import { type Message, find } from '@kith/sdk/log';
-import { resend, discard, pending, uploading, type OutboxItem } from '../../store/outbox.ts';
+import { resend, pending, uploading, type OutboxItem } from '../../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../../store/state.ts';
 import { answersModule } from '../../components/loaders/assistant.tsx';
 import { commandSender } from '../../components/loaders/bots.ts';
@@ -40,6 +40,7 @@ import { Reactions } from './reactions.tsx';
 import { hostOf, maskSpoilers } from '@kith/sdk/rich-text/spans';
 import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
 import { hasThreads } from '../../store/threads.ts';
+import { discardWithUndo } from '../../components/unsend.ts';
 import { ThreadLink } from './thread-link.tsx';
 
 interface BubbleProps {
@@ -340,7 +341,7 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
         icon: 'bin',
         name: t.discard,
         bad: true,
-        act: async () => (parts ? (await files()).cancel(sending.id) : discard(sending.id)),
+        act: () => void discardWithUndo(sending.id),
       },
     ]);
   return (

@@ -1,12 +1,12 @@
 // The form for creating a poll or quiz.
 
-import { useSignal } from '@preact/signals';
 import type { CreatePollRequest } from '@kith/sdk/types';
 import type { Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { Select, Switch } from '../../ui/rows.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { Icon } from '../../ui/icons.tsx';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { t, formatRelative } from '../../i18n/index.ts';
 
 /** The server's length limits. */
@@ -55,12 +55,14 @@ export const emptyPoll: PollDraft = {
 
 export function NewPoll({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const draft = useSignal(emptyPoll);
+  const form = `poll ${conversation_id}`;
+  const draft = useDraft(form, 'poll', emptyPoll);
   const ready = request(draft.value);
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
     closeSheet();
+    clearDraft(form); // A poll that fails stays in the chat.
     void enqueue('Polls.Create', { conversation_id, ...ready });
   };
   return (

@@ -5,7 +5,7 @@ import { useRef } from 'preact/hooks';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
 import type { ScheduledItem } from '@kith/sdk/types';
-import { discard, pending, enqueue } from '../../store/outbox.ts';
+import { pending, enqueue } from '../../store/outbox.ts';
 import { serverNow } from '../../store/time.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { openMenu, type MenuPosition } from '../../ui/menu.tsx';
@@ -17,6 +17,7 @@ import { fetchScheduled, scheduledIn, type SendChoices, type Submit } from './sc
 import { asText, applyInput } from '../../components/text/entities.ts';
 import { parseMarkdown, toMarkdown } from '../../components/text/markdown.ts';
 import { useTextTools } from '../../components/text/text-tools.tsx';
+import { discardWithUndo } from '../../components/unsend.ts';
 import { timePresets } from './time-presets.ts';
 
 export const showScheduled = (conversation: number) => openSheet(() => <ScheduledList conversation={conversation} />);
@@ -46,7 +47,7 @@ function ScheduledList({ conversation }: { conversation: number }) {
                 {formatFutureTime(request.at!)} · {t.sending}
               </span>
             </span>
-            {held && button('bin', t.dontSend, () => discard(id))}
+            {held && button('bin', t.dontSend, () => void discardWithUndo(id))}
           </li>
         ))}
       </ul>

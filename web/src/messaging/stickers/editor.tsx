@@ -14,6 +14,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { Sheet } from '../../ui/sheet.tsx';
 import { StickerImage } from './image.tsx';
 import { toStickerImage } from './scale.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's limits on a pack. */
@@ -30,8 +31,14 @@ interface Item {
 /** PackEditor creates the pack if it has no ID. It calls `done` after saving, unless it was closed. */
 export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: string) => void }) {
   const form = useRef<HTMLFormElement>(null);
-  const title = useSignal(pack.title ?? '');
-  const items = useSignal<Item[]>(pack.stickers?.map(({ media, emoji }) => ({ ref: media!.ref!, emoji })) ?? []);
+  const draft = `pack ${pack.pack_id ?? 'new'}`;
+  const title = useDraft(draft, 'title', pack.title ?? '', true);
+  const items = useDraft<Item[]>(
+    draft,
+    'items',
+    pack.stickers?.map(({ media, emoji }) => ({ ref: media!.ref!, emoji })) ?? [],
+    true,
+  );
   const choosingEmoji = useSignal<Item | undefined>(undefined);
   const busy = useSignal<'' | 'preparing' | 'saving'>('');
   const errors = useSignal<string[]>([]);
@@ -65,7 +72,7 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
     e.preventDefault();
     [busy.value, errors.value] = ['saving', []];
     try {
-      const id = await savePack(pack.pack_id, title.value, items.value);
+      const id = await submitDraft(draft, savePack(pack.pack_id, title.value, items.value));
       if (form.current) done(id);
     } catch (error) {
       [busy.value, errors.value] = ['', [(error as KithError).message]];

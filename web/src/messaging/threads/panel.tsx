@@ -7,7 +7,7 @@ import { connected, type KithError } from '../../api/socket.ts';
 import { t } from '../../i18n/index.ts';
 import { toChat } from '../../route.ts';
 import { hasPosts, type Dialog } from '../../store/dialog.ts';
-import { discardThreadDraft, threadDraft } from '../../store/drafts.ts';
+import { discardThreadDraft, saveThreadDraft, threadDraft } from '../../store/drafts.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { discard, lastError, pending } from '../../store/outbox.ts';
 import { may } from '../../store/permissions.ts';
@@ -25,6 +25,8 @@ import { alters, removes } from '../search/hits.ts';
 import { EncryptedThread } from './encrypted.tsx';
 import { Root, Unavailable } from './root.tsx';
 import { strings } from './strings.ts';
+import { requeue } from '../../components/unsend.ts';
+import { offerUndo } from '../../ui/undo.tsx';
 import './threads.css';
 
 interface Props {
@@ -143,6 +145,10 @@ function UnsentText({ chat, seq }: Props) {
   const discardAll = () => {
     for (const { id } of failed) discard(id);
     discardThreadDraft(draft.thread);
+    offerUndo(() => {
+      for (const item of failed) requeue(item);
+      saveThreadDraft(draft);
+    });
   };
   return (
     <div class="unsent-text">

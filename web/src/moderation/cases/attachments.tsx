@@ -1,12 +1,14 @@
 // Attaches screenshots and documents to a report, an appeal or a request.
 
 import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { randomId } from '../../api/session.ts';
 import { openFilePicker } from '../../components/file-picker.ts';
 import { formatBytes, t } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { errorText, request } from './api.ts';
 import { FormError } from './forms.tsx';
+import { useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's limits for one message. */
@@ -20,20 +22,29 @@ export interface Attachment {
 
 /**
  * useAttachments uploads files as the user picks them. Render `list`, and call `pick` on a click. A form must not be
- * sent while `uploading` is true.
+ * sent while `uploading` is true. The files are part of the draft of `form`.
  */
-export function useAttachments(initial: readonly Attachment[] = []) {
+export function useAttachments(form: string, initial: readonly Attachment[] = []) {
   const all = useSignal(initial);
+  // Only the files are part of the draft, because the server deletes an upload that is not sent.
+  const kept = useDraft<readonly File[]>(form, 'attachments', []);
+  useEffect(() => {
+    for (const file of kept.value) if (!all.value.some((a) => a.file === file)) void add(file);
+    all.value = all.value.filter((a) => kept.value.includes(a.file) || initial.includes(a));
+  }, [kept.value]);
   const error = useSignal('');
   const remove = (file: File) => {
     all.value = all.value.filter((a) => a.file !== file);
+    kept.value = kept.value.filter((f) => f !== file);
   };
   async function add(file: File) {
     if (all.value.length >= maxFiles || file.size > maxBytes) {
       error.value = strings.attachmentLimits(maxFiles, formatBytes(maxBytes));
+      remove(file);
       return;
     }
     all.value = [...all.value, { file }];
+    if (!kept.value.includes(file)) kept.value = [...kept.value, file];
     try {
       const ref = await upload(file);
       all.value = all.value.map((a) => (a.file === file ? { file, ref } : a));

@@ -22,7 +22,11 @@ interface Props {
 }
 
 /** CaseAttachments shows the files that a party attached. Suspended users cannot download, and see only a list. */
-export function CaseAttachments({ attachments, ...props }: Omit<Props, 'evidence'> & { attachments: Content[] }) {
+export function CaseAttachments({
+  attachments,
+  at,
+  ...props
+}: Omit<Props, 'evidence'> & { attachments: Content[]; at?: number }) {
   if (props.cover) return <>{props.cover}</>;
   return (
     <>
@@ -32,7 +36,7 @@ export function CaseAttachments({ attachments, ...props }: Omit<Props, 'evidence
             {fullPreviewText({ content })}
           </p>
         ) : (
-          <EvidenceContent key={i} evidence={{ content }} {...props} />
+          <EvidenceContent key={i} evidence={{ content, sent_at: at }} {...props} />
         ),
       )}
     </>

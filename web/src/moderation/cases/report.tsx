@@ -19,6 +19,7 @@ import { AttachmentField, useAttachments } from './attachments.tsx';
 import { FormError, TextArea } from './forms.tsx';
 import { strings } from './strings.ts';
 import type { ReportSender } from './types.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import type { ReportOptions, ReportTarget } from '../../components/loaders/cases.ts';
 
 type Reason = keyof typeof strings.reasons;
@@ -38,6 +39,7 @@ export async function showReport(target: ReportTarget, options: ReportOptions = 
   openSheet(() => (
     <ReportSheet
       {...options}
+      draft={`report ${Object.values(target).join(' ')}`}
       author={author}
       isProfile={Boolean(target.user_id && !target.room_message)}
       encrypted={Boolean(decrypted)}
@@ -47,6 +49,7 @@ export async function showReport(target: ReportTarget, options: ReportOptions = 
 }
 
 interface Props extends ReportOptions {
+  draft: string;
   isProfile: boolean;
   encrypted: boolean;
   send: ReportSender;
@@ -106,12 +109,13 @@ function ReportForm({
   hasEarlier,
   isRequest = false,
   encrypted,
+  draft,
   send,
 }: Props & { reason: Reason; back: () => void }) {
-  const text = useSignal('');
+  const text = useDraft(draft, 'text', '');
   const includeEarlier = useSignal(isRequest);
   const alsoBlock = useSignal(isRequest);
-  const attachments = useAttachments();
+  const attachments = useAttachments(draft);
   const busy = useSignal(false);
   const error = useSignal('');
   const form = useRef<HTMLFormElement>(null);
@@ -130,6 +134,7 @@ function ReportForm({
         include_earlier: includeEarlier.value,
         attachments: attachments.refs,
       });
+      clearDraft(draft);
       // Block only afterward, because blocking deletes a message request.
       if (canBlock && alsoBlock.value) (await import('../../users/people/actions.tsx')).block(author);
       if (form.current) closeSheet();

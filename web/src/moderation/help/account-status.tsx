@@ -67,6 +67,7 @@ function OwnSanction({ sanction: s, reload }: { sanction: Sanction; reload: () =
   const appeal = () =>
     openSheet(() => (
       <ReasonSheet
+        draft={`appeal ${s.id}`}
         title={strings.appeal}
         field={strings.appealField}
         hint={strings.appealHint}

@@ -16,6 +16,8 @@ import { ownCasePanels } from './extensions.ts';
 import { maxTextLength, useCommand } from '../cases/forms.tsx';
 import { formatCaseTime, label, ownStatus } from '../cases/labels.ts';
 import { ownCases } from '../cases/state.ts';
+import { useDraft } from '../../components/form-drafts.ts';
+import { me } from '../../store/state.ts';
 import { strings } from '../cases/strings.ts';
 
 export const showOwnCase = (id?: number) => openSheet(() => <OwnCaseSheet initialId={id} />);
@@ -58,6 +60,7 @@ function OwnCaseSheet({ initialId }: { initialId?: number }) {
       </div>
       {canReply && (
         <Composer
+          initialId={initialId}
           caseId={id.value}
           onSent={(caseId) => {
             id.value = caseId;
@@ -92,7 +95,7 @@ function Entry({
             <Lazy
               load={() => import('../cases/evidence.tsx')}
               name="CaseAttachments"
-              props={{ attachments, caseId }}
+              props={{ attachments, caseId, at, author: me.value }}
               quiet
             />
           )}
@@ -104,7 +107,7 @@ function Entry({
           <Lazy
             load={() => import('../cases/evidence.tsx')}
             name="EvidenceContent"
-            props={{ evidence: evidence ?? {}, caseId }}
+            props={{ evidence: evidence ?? {}, caseId, author: me.value }}
             quiet
           />
         </CaseBubble>
@@ -116,15 +119,24 @@ function Entry({
   }
 }
 
-function Composer({ caseId, onSent }: { caseId?: number; onSent: (caseId: number) => void }) {
-  const draft = useSignal('');
+function Composer({
+  initialId,
+  caseId,
+  onSent,
+}: {
+  initialId?: number;
+  caseId?: number;
+  onSent: (caseId: number) => void;
+}) {
+  const form = `case ${initialId ?? 'new'}`;
+  const draft = useDraft(form, 'text', '');
   const field = useRef<HTMLTextAreaElement>(null);
   const { run, busy, error } = useCommand();
   const hasKeyboard = !matchMedia('(pointer: coarse)').matches;
   useEffect(() => {
     if (hasKeyboard) field.current!.focus();
   }, []);
-  const attachments = useAttachments();
+  const attachments = useAttachments(form);
   const text = draft.value.trim() || attachments.all.map((a) => a.file.name).join(', '); // The server requires a text.
   async function send(event: Event) {
     event.preventDefault();

@@ -1,6 +1,5 @@
 // The user's side of a rights request: the form, the granted export, and the restriction.
 
-import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { request } from '../cases/api.ts';
 import { AttachmentField, useAttachments, type Attachment } from '../cases/attachments.tsx';
@@ -13,6 +12,7 @@ import { useQuery } from '../../store/queries.ts';
 import { Radio, Rows } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { DownloadButton, type Right, rightOptions } from './controls.tsx';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** DataRights appears in the privacy settings. */
@@ -40,11 +40,11 @@ interface Draft {
 }
 
 function RequestSheet({ confirmed, attached }: { confirmed?: Draft; attached?: readonly Attachment[] }) {
-  const draft = useSignal<Draft>(confirmed ?? { right: 'ACCESS', text: '' });
+  const draft = useDraft<Draft>('rights request', 'fields', { right: 'ACCESS', text: '' });
   const set = (patch: Partial<Draft>) => {
     draft.value = { ...draft.value, ...patch };
   };
-  const attachments = useAttachments(attached);
+  const attachments = useAttachments('rights request', attached);
   const { run, busy, error } = useCommand();
   const handedOver = useRef(false); // Keeps a double click from sending two requests.
   // The identity check comes last, because it could expire while the user types. It replaces this sheet, so a
@@ -60,9 +60,11 @@ function RequestSheet({ confirmed, attached }: { confirmed?: Draft; attached?: r
   }
   useEffect(() => {
     if (confirmed)
-      void run('Cases.Open', { kind: 'RIGHTS', ...confirmed, attachments: attachments.refs }).then(
-        (c) => c && openOwnCase(c.case_id),
-      );
+      void run('Cases.Open', { kind: 'RIGHTS', ...confirmed, attachments: attachments.refs }).then((c) => {
+        if (!c) return;
+        clearDraft('rights request');
+        openOwnCase(c.case_id);
+      });
   }, []);
   return (
     <Sheet title={strings.request}>

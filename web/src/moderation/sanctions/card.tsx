@@ -1,6 +1,5 @@
 // The components that users and reviewers share.
 
-import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import type { Sanction } from '@kith/sdk/types';
 import { AttachmentField, useAttachments } from '../cases/attachments.tsx';
@@ -11,6 +10,7 @@ import { formatDateTime, t } from '../../i18n/index.ts';
 import { dialog } from '../../store/state.ts';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import './sanctions.css';
 
 export function SanctionCard({ sanction: s, children }: { sanction: Sanction; children?: ComponentChildren }) {
@@ -54,6 +54,7 @@ const Fact = ({ name, value }: { name: string; value: string }) =>
   ) : null;
 
 interface ReasonSheetProps {
+  draft: string;
   title: string;
   field: string;
   hint: string;
@@ -64,14 +65,15 @@ interface ReasonSheetProps {
 }
 
 /** ReasonSheet asks for an explanation, and sends a command with it. */
-export function ReasonSheet({ title, field, hint, action, takesAttachments, send, onSent }: ReasonSheetProps) {
-  const text = useSignal('');
-  const attachments = useAttachments();
+export function ReasonSheet({ draft, title, field, hint, action, takesAttachments, send, onSent }: ReasonSheetProps) {
+  const text = useDraft(draft, 'text', '');
+  const attachments = useAttachments(draft);
   const { run, busy, error } = useCommand();
   async function submit(event: Event) {
     event.preventDefault();
     if (attachments.uploading) return;
     if (!(await send(run, text.value.trim(), attachments.refs))) return;
+    clearDraft(draft);
     closeSheet();
     onSent();
   }

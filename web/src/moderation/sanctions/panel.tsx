@@ -36,6 +36,7 @@ function History({ case: c, reload, except }: CasePanelProps & { except?: number
   const lift = (sanction_id: number) =>
     openSheet(() => (
       <ReasonSheet
+        draft={`lift ${sanction_id}`}
         title={strings.lift}
         field={strings.liftField}
         hint={strings.liftHint}

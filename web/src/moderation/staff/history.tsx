@@ -65,7 +65,15 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
         .filter((e) => !e.evidence)
         .map((entry) => (
           <Entry key={entry.seq} {...entry}>
-            {entry.attachments && <CaseAttachments attachments={entry.attachments} caseId={c.id!} cover={cover} />}
+            {entry.attachments && (
+              <CaseAttachments
+                attachments={entry.attachments}
+                at={entry.at}
+                author={entry.author}
+                caseId={c.id!}
+                cover={cover}
+              />
+            )}
           </Entry>
         ))}
     </>

@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { en } from '../../billing/sponsored/i18n/en.ts';
+import { formatMoneyIn } from '../../i18n/currency.ts';
 import { tenant, useQuery } from './api.ts';
 import { AudienceDialog, CampaignDialog } from './campaign-dialogs.tsx';
 import { Card, confirmation, Page, PropertyList, runAction, Table } from './components.tsx';
@@ -11,6 +12,10 @@ interface CampaignItem {
   id: number;
   status: string;
   prepaid?: boolean;
+  buyer_id?: string;
+  budget?: number;
+  spent?: number;
+  currency?: string;
   campaign: {
     advertiser: string;
     text: string;
@@ -45,6 +50,7 @@ const statuses: Record<string, string> = {
   DISABLED: 'Disabled by policy',
   IN_REVIEW: 'In review',
   SPENT: 'Budget spent',
+  BUYER_SUSPENDED: 'Paused while its buyer is suspended',
 };
 
 const Status = ({ status }: CampaignItem) => (
@@ -134,6 +140,11 @@ function Details({ item }: { item: CampaignItem }) {
     <PropertyList
       all={{
         Status: <Status {...item} />,
+        ...(item.currency && {
+          Buyer: item.buyer_id,
+          Budget: formatMoneyIn('en', item.budget ?? 0, item.currency),
+          Spent: formatMoneyIn('en', item.spent ?? 0, item.currency),
+        }),
         Link: c.url,
         ...(c.starts_at && { 'First day': formatDay(c.starts_at) }),
         'Last day': formatDay(c.ends_at - 1),
@@ -147,6 +158,12 @@ function Details({ item }: { item: CampaignItem }) {
   );
 }
 
+function refundNote({ budget = 0, spent = 0, currency }: CampaignItem) {
+  if (!currency) return ' Its advertiser gets the unspent budget back.';
+  if (spent === budget) return ' Its budget is spent, so nothing is refunded.';
+  return ` Its advertiser gets the unspent ${formatMoneyIn('en', budget - spent, currency)} back.`;
+}
+
 function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
   const uploading = useSignal(false);
   const [target, paused] = [{ tenant: tenant.value, id: item.id }, item.status === 'PAUSED'];
@@ -154,12 +171,13 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
     uploading.value = open;
     reload();
   };
+  const pausedNote = item.prepaid ? 'Paused. After 30 days, it ends and its unspent budget is refunded.' : 'Paused.';
   const togglePause = () =>
-    runAction('campaigns/pause', { ...target, paused: !paused }, paused ? 'Resumed.' : 'Paused.').then(reload);
+    runAction('campaigns/pause', { ...target, paused: !paused }, paused ? 'Resumed.' : pausedNote).then(reload);
   const confirmDelete = () => {
     confirmation.value = {
       title: 'Delete this campaign?',
-      description: `Its daily counts are deleted too.${item.prepaid ? ' Its advertiser prepaid it, and is not refunded.' : ''}`,
+      description: `Its daily counts are deleted too.${item.prepaid ? refundNote(item) : ''}`,
       button: 'Delete',
       perform: () => runAction('campaigns/delete', target, 'Deleted.').then(() => location.assign('#/campaigns')),
     };

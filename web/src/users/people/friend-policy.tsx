@@ -13,6 +13,7 @@ import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
 import { friendPolicy, friendPolicyOf, friendPolicies, type FriendPolicy } from './friends.ts';
 import { QuestionImage } from './question-image.tsx';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's limits on the number of questions and on the length of each question or answer. */
@@ -23,9 +24,12 @@ const longest = 100;
 type Draft = FriendQuestion & { file?: File };
 
 export function FriendPolicySheet() {
-  const chosen = useSignal<FriendPolicy>(friendPolicyOf(friendPolicy.value ?? {}));
-  const questions = useSignal<readonly Draft[]>(
+  const chosen = useDraft<FriendPolicy>('friend policy', 'rule', friendPolicyOf(friendPolicy.value ?? {}), true);
+  const questions = useDraft<readonly Draft[]>(
+    'friend policy',
+    'questions',
     (friendPolicy.value?.questions ?? []).map((question, i) => ({ question, image: friendPolicy.value!.images?.[i] })),
+    true,
   );
   const [busy, error] = [useSignal(false), useSignal('')];
   const form = useRef<HTMLFormElement>(null);
@@ -56,7 +60,7 @@ export function FriendPolicySheet() {
     if (!sent.some((q) => q.file || q.image)) closeSheet(); // The server can reject an image, so that form stays open.
     [busy.value, error.value] = [true, ''];
     try {
-      await saved;
+      await submitDraft<unknown>('friend policy', saved);
       if (form.current) closeSheet();
     } catch (err) {
       if (form.current) [busy.value, error.value, lastError.value] = [false, (err as KithError).message, ''];

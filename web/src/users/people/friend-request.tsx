@@ -9,6 +9,7 @@ import { t } from '../../i18n/index.ts';
 import { friendPolicyOf } from './friends.ts';
 import { pendingFriends } from '../../store/pending-friends.ts';
 import { QuestionImage } from './question-image.tsx';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 
 /** The server's length limit for the introduction and for each answer. */
@@ -21,8 +22,9 @@ const longest = 100;
 export const friendRequestSheet = (id: string) => () => {
   const name = nameOf(person(id));
   const rules = useSignal<FriendRulesResponse | undefined>(undefined);
-  const text = useSignal('');
-  const answers = useSignal<readonly string[]>([]);
+  const form = `friend request ${id}`;
+  const text = useDraft(form, 'text', '');
+  const answers = useDraft<readonly string[]>(form, 'answers', []);
   const refused = useSignal('');
   const busy = useSignal(false);
   useEffect(() => {
@@ -47,7 +49,10 @@ export const friendRequestSheet = (id: string) => () => {
         text: text.value.trim(),
         answers: questions.map((_, i) => answers.value[i]?.trim() ?? ''),
       });
-      if (!wrong) return closeSheet();
+      if (!wrong) {
+        clearDraft(form);
+        return closeSheet();
+      }
       refused.value = strings.wrongAnswer;
     } catch (error) {
       refused.value = (error as KithError).message;

@@ -25,8 +25,8 @@ export const en = {
   uploaded: 'Audience uploaded. You won’t be told which numbers matched.',
   viewers: 'Viewers',
   budget: (amount: string) => `Budget: ${amount}`,
-  terms: (viewers: string, date: string) =>
-    `You’re charged only if the ad is approved. It runs until ${viewers} people have seen it, or until ${date}. Unspent budget isn’t refunded.`,
+  terms: (budget: string, viewers: string, date: string) =>
+    `${budget} is held on your card, and charged only if the ad is approved. It runs until ${viewers} people have seen it, or until ${date}. Whatever isn’t spent is refunded.`,
   pay: (amount: string) => `Pay ${amount}`,
   noTotal: 'Totals appear in steps of 100 viewers',
   viewersOf: (n: string, max: string) => `${n} of ${max} viewers`,
@@ -38,10 +38,31 @@ export const en = {
     RUNNING: 'Running',
     STOPPED: 'Stopped by staff',
     SPENT: 'Budget spent',
+    ENDED: 'Ended',
+    DELETED: 'Deleted',
     EXPIRED: 'Expired',
   } as Record<string, string>,
   deleteQuestion: 'Delete this ad?',
-  deleteHint: 'It won’t be shown again. If you’ve been charged, unspent budget isn’t refunded.',
+  charged: 'Charged',
+  spent: 'Spent',
+  left: 'Left',
+  returning: 'Being returned',
+  returned: 'Returned',
+  refundAtEnd: (date: string) => `What’s left on ${date}, or when you delete the ad, is refunded.`,
+  refundIfIdle: (date: string) =>
+    `What’s left is refunded when you delete the ad, or on ${date} if it isn’t running by then.`,
+  held: (amount: string) => `${amount} is on hold. It’s charged only if the ad is approved.`,
+  releasing: (amount: string) => `Nothing was charged. The hold of ${amount} is being released.`,
+  released: 'Nothing was charged, and the hold on your card was released.',
+  holdExpired: 'The hold on your card expired, so nothing was charged.',
+  payAgain: 'Pay again to run this ad.',
+  notCharged: 'Nothing was charged.',
+  adOf: (advertiser: string) => `Your ad “${advertiser}” is deleted.`,
+  deleteHint: 'It won’t be shown again.',
+  deleteRefunds: (refund: string, charged: string) =>
+    `The unspent ${refund} of the ${charged} you paid goes back to your card.`,
+  deleteReleases: (amount: string) => `Nothing is charged, and the hold of ${amount} is released.`,
+  deleteSettled: 'Nothing is left to refund.',
   reviewHint: 'Check the link before you approve. The advertiser is charged only for an approved ad.',
 };
 

@@ -13,6 +13,9 @@ export const en = {
   cancel: 'Cancel subscription',
   cancelQuestion: 'Cancel your subscription?',
   cancelHint: 'You keep Premium for the time you’ve paid for. Nothing is deleted when it ends.',
+  endsWithAccount:
+    'Your Premium subscription ends, and you won’t be charged again. Time you’ve already paid for isn’t refunded.',
+  lostWithAccount: 'Your Premium ends. The time that’s left isn’t refunded.',
   stopRenewing: 'Stop renewing',
   included: 'What’s included',
   insteadOf: (premium: string, standard: string) => `${premium} instead of ${standard}`,

@@ -15,6 +15,9 @@ export const ru: Strings = {
   cancel: 'Отменить подписку',
   cancelQuestion: 'Отменить подписку?',
   cancelHint: 'Premium действует до конца оплаченного периода. После этого ничего не удаляется.',
+  endsWithAccount:
+    'Подписка Premium закончится, новых списаний не будет. За уже оплаченное время деньги не возвращаются.',
+  lostWithAccount: 'Premium закончится. За оставшееся время деньги не возвращаются.',
   stopRenewing: 'Не продлевать',
   included: 'Что входит',
   insteadOf: (premium, standard) => `${premium} вместо ${standard}`,

@@ -15,6 +15,8 @@ export const zh: Strings = {
   cancel: '取消订阅',
   cancelQuestion: '要取消订阅吗？',
   cancelHint: 'Premium 在已付费期间继续有效，到期后不会删除任何内容。',
+  endsWithAccount: '你的 Premium 订阅将结束，今后不再扣款。已付费的时间不予退款。',
+  lostWithAccount: '你的 Premium 将结束，剩余时间不予退款。',
   stopRenewing: '停止续订',
   included: '包含的权益',
   insteadOf: (premium, standard) => `从 ${standard} 提高到 ${premium}`,

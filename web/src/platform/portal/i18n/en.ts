@@ -34,7 +34,7 @@ export const en = {
   company: 'Company (optional)',
   password: 'Password',
   deleteAccountWarning:
-    'Deleting your account also deletes all your apps and ends their subscriptions. Export each app in its settings first.',
+    'Deleting your account also deletes all your apps and ends their subscriptions without a refund. Export each app in its settings first.',
 
   newApp: 'New app',
   createApp: 'Create app',

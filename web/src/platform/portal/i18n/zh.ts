@@ -30,7 +30,7 @@ export const zh: Strings = {
   phoneHint: '请包含国家代码，例如 +86。',
   company: '公司（选填）',
   password: '密码',
-  deleteAccountWarning: '删除账号会同时删除你的所有应用并终止其订阅。请先在各应用的设置中导出数据。',
+  deleteAccountWarning: '删除账号会同时删除你的所有应用并终止其订阅，且不予退款。请先在各应用的设置中导出数据。',
 
   newApp: '新建应用',
   createApp: '创建应用',

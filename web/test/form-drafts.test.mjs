@@ -1,0 +1,167 @@
+// Tests that a double tap, Discard, Back, Cancel and a reload lose nothing that the user has entered.
+
+import assert from 'node:assert/strict';
+import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+import { sampleImage } from './samples.mjs';
+import { attach, goTo, openHelp } from './staff-actions.mjs';
+
+const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
+const button = (scope, name) => scope.getByRole('button', { name, exact: typeof name === 'string' });
+
+async function chooseFiles(page, by, files) {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), by.click()]);
+  await chooser.setFiles(files);
+}
+
+/** reloadOnceStored reloads the page when the device's storage contains `text`. */
+async function reloadOnceStored(person, text) {
+  await until(true, async () => (await person.storedData()).includes(text));
+  await person.page.reload();
+}
+
+async function openTribe(fixture) {
+  const ann = await fixture.person('Ann', phone);
+  const conversation_id = await fixture.tribe({ name: 'Paddlers' }, ann);
+  await goTo(ann.page, `#/t/${conversation_id}`);
+  return { ann, page: ann.page, sheet: ann.page.getByRole('dialog'), conversation_id };
+}
+
+browserTest('form drafts: a post keeps its photos through a reload, a double tap and Discard', async (fixture) => {
+  const { ann, page, sheet } = await openTribe(fixture);
+  const photos = await Promise.all(['cove', 'bay'].map((art) => sampleImage(art, 300, 200)));
+  await chooseFiles(page, button(page, 'Add photos or videos'), photos);
+  await sheet.getByRole('img', { name: 'bay.jpg' }).waitFor();
+  await sheet.getByRole('textbox').fill('Two lines\nof text');
+  await reloadOnceStored(ann, 'Two lines');
+  await button(page, /^Write a post/).click();
+  await sheet.getByRole('img', { name: 'bay.jpg' }).waitFor();
+
+  let releaseUploads;
+  const released = new Promise((resolve) => {
+    releaseUploads = resolve;
+  });
+  await ann.context.route('**/v1/uploads/*', (route) => released.then(() => route.continue()).catch(() => {}));
+  // Whatever the height of the post, Discard appears under the finger.
+  const box = await button(sheet, 'Publish').boundingBox();
+  await page.evaluate(({ x, y }) => {
+    const styles = new CSSStyleSheet();
+    styles.replaceSync(`.send-status .button { position: fixed; left: ${x}px; top: ${y}px; z-index: 9 }`);
+    document.adoptedStyleSheets = [styles];
+  }, box);
+  await page.mouse.click(box.x + 10, box.y + 10);
+  await button(page, 'Discard').waitFor();
+  await page.mouse.down({ clickCount: 2 });
+  await page.mouse.up({ clickCount: 2 });
+  await until(true, async () => (await ann.call('Files.List')).files?.length > 0);
+  assert.equal(await button(page, 'Undo').count(), 0);
+
+  await button(page, 'Discard').click();
+  await page.getByRole('article', { name: 'Sending' }).waitFor({ state: 'detached' });
+  await fixture.screenshot(ann, 'drafts-undo');
+  await button(page, 'Undo').click();
+  releaseUploads();
+  const posts = page.getByRole('article', { name: /^Post by/ });
+  await until(2, () => button(posts, 'Photo').count());
+  assert.equal(await posts.count(), 1);
+});
+
+browserTest('form drafts: a comment survives an edit of another one, and a reload', async (fixture) => {
+  const { ann, page, conversation_id } = await openTribe(fixture);
+  await ann.call('Messages.Send', { conversation_id, content: { post: { text: { text: 'Sunday' } } } });
+  await page.getByRole('link', { name: /^\d+ comments?$/ }).click();
+  const field = page.getByRole('textbox', { name: 'Write a comment' });
+  await field.fill('First');
+  await button(page, 'Send').click();
+  await field.fill('Half a thought');
+  for (const end of ['Cancel', 'Save']) {
+    await button(page, /^Comment options/).click();
+    await page.getByRole('menuitem', { name: 'Edit' }).click();
+    await until('First', () => field.inputValue());
+    await button(page, end).click();
+    await until('Half a thought', () => field.inputValue());
+  }
+  await field.fill('A whole thought');
+  await reloadOnceStored(ann, 'A whole thought');
+  await until('A whole thought', () => field.inputValue());
+});
+
+browserTest('form drafts: a form keeps its fields until it is submitted or reset', async (fixture) => {
+  const ann = await fixture.person('Ann', phone);
+  const { page } = ann;
+  const sheet = page.getByRole('dialog');
+  const name = sheet.getByLabel('Name');
+  const open = async () => {
+    await goTo(page, '#/t');
+    await button(page, 'Create a tribe').last().click();
+  };
+  await open();
+  await chooseFiles(page, button(sheet, 'Add cover'), await sampleImage('bay', 300, 200));
+  await button(sheet, 'Change cover').waitFor();
+  await name.fill('Paddlers');
+  await page.goBack();
+  await sheet.waitFor({ state: 'detached' });
+  await reloadOnceStored(ann, 'Paddlers');
+  await open();
+  await until('Paddlers', () => name.inputValue());
+  await button(sheet, 'Change cover').waitFor();
+  await fixture.screenshot(ann, 'drafts-restored');
+
+  await button(sheet, 'Start over').click();
+  await until('', () => name.inputValue());
+  await button(sheet, 'Undo').click();
+  await button(sheet, 'Create').click();
+  await page.getByRole('heading', { name: 'No posts yet' }).waitFor();
+  await goTo(page, '#/t');
+  await button(page, 'Create new').click();
+  await button(sheet, /^New tribe/).click();
+  assert.equal(await name.inputValue(), '');
+});
+
+browserTest(
+  'form drafts: the viewer of an attachment names its sender, and leaves the support chat open',
+  async (fixture) => {
+    const ann = await fixture.person('Ann', phone);
+    const { page } = ann;
+    await openHelp(page);
+    await button(page, /^Contact support/).click();
+    await attach(page, await sampleImage('bay', 300, 200));
+    await button(page, 'Send').click();
+    await button(page, 'Photo').waitFor();
+    await ann.field.fill('One more thing');
+    const viewer = page.getByRole('dialog', { name: 'Photo' });
+    for (const close of [() => button(viewer, 'Close').click(), () => page.goBack()]) {
+      await button(page, 'Photo').click();
+      await viewer.getByText('Ann', { exact: true }).waitFor();
+      assert.doesNotMatch(await viewer.innerText(), /1970/);
+      await close();
+      await viewer.waitFor({ state: 'detached' });
+      assert.equal(await ann.field.inputValue(), 'One more thing');
+    }
+  },
+);
+
+browserTest('form drafts: a voice recording survives a reload and Discard', async (fixture) => {
+  const ann = await fixture.person('Ann', { permissions: ['microphone'] });
+  const bob = await fixture.apiUser('Bob');
+  const conversation_id = await fixture.direct(ann, bob);
+  const { page } = ann;
+  page.on('dialog', (dialog) => dialog.accept());
+  await ann.opens('Bob');
+  await button(page, 'Record voice message').click();
+  await page
+    .getByRole('timer')
+    .getByText(/0:(0[1-9]|[1-5])/)
+    .waitFor();
+  await button(page, /^Pause/).click();
+  await reloadOnceStored(ann, 'levels');
+  await button(page, 'Discard recording').click();
+  await button(page, 'Undo').click();
+  await page
+    .getByRole('group', { name: /record/i })
+    .getByRole('button', { name: /^Send/ })
+    .click();
+  const voice = async () =>
+    (await bob.call('Messages.History', { conversation_id })).events?.at(-1).body.content?.voice;
+  await until(true, async () => (await voice())?.duration_ms >= 1000);
+});
