@@ -16,27 +16,41 @@ import (
 // RecordOwnMessage records that m sent the latest message, after seeing the messages up to the seq lastSeen. If that
 // marks another user's message as read, it returns m's new read position. Otherwise it returns the zero Position.
 func RecordOwnMessage(tx *entity.Tx, m *pb.Member, lastSeen uint64) Position {
-	own := Position{tx.Head().Message, tx.Head().Ordinal}
+	head := tx.Head()
+	own := Position{head.Message, head.Ordinal}
+	switch previous := head.PreviousAuthor(); { // The common cases need no read of the log.
+	case previous == m.Number && readsByWriting(tx, m):
+		recordCaughtUp(tx, m, own)
+		return Position{}
+	case previous != 0 && lastSeen >= own.Seq-1 && readFrom(&tx.View, m).Ordinal+1 < own.Ordinal:
+		recordCaughtUp(tx, m, own)
+		return own
+	}
 	before := readPositionAt(&tx.View, m, own.Ordinal-1)
 	read := before
-	switch {
-	case before.Ordinal+1 == own.Ordinal || lastSeen >= own.Seq-1:
-		read = own
-	case lastSeen > before.Seq:
-		read = later(before, MessageAt(&tx.View, lastSeen))
+	if lastSeen > before.Seq && before.Ordinal+1 < own.Ordinal {
+		read = later(before, MessageAt(&tx.View, min(lastSeen, own.Seq-1)))
 	}
-	if read.Ordinal+1 < own.Ordinal {
+	hasRead := read != before
+	if read.Ordinal+1 < own.Ordinal && lastSeen < own.Seq-1 {
 		recordBehind(tx, m, read, own)
 	} else {
+		hasRead = before.Ordinal+1 < own.Ordinal
 		read = own
-		if !signs(tx, m) || !readsByWriting(tx, m) || own.Ordinal >= readFrom(&tx.View, m).Ordinal+OwnMessageLookahead {
-			advanceToOwn(tx, m, own)
-		}
+		recordCaughtUp(tx, m, own)
 	}
-	if read == before || before.Ordinal+1 == own.Ordinal {
+	if !hasRead {
 		return Position{}
 	}
 	return read
+}
+
+// recordCaughtUp records that m sent the message own, having read all earlier ones. It moves m's marker only if
+// ReadPosition would not find the message.
+func recordCaughtUp(tx *entity.Tx, m *pb.Member, own Position) {
+	if !signs(tx, m) || !readsByWriting(tx, m) || own.Ordinal >= readFrom(&tx.View, m).Ordinal+OwnMessageLookahead {
+		advanceToOwn(tx, m, own)
+	}
 }
 
 // advanceToOwn moves m's marker to one of m's own messages.

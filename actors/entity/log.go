@@ -22,7 +22,14 @@ type Head struct {
 	Ordinal uint64 // the number of history events so far
 	Message uint64 // seq of the last history event, or 0
 	At      int64  // time of the last event, in Unix milliseconds
+
+	// The author numbers of the last two history events, or 0 if they were not appended since the entity was loaded.
+	by, previousBy uint32
 }
+
+// PreviousAuthor returns the author number of the message before the last one, or 0 if it has none or is not known. It
+// depends on what is in memory, so use it only to skip a read of the log.
+func (h Head) PreviousAuthor() uint32 { return h.previousBy }
 
 // ReadScope is the part of a log that a viewer may read. The zero value is empty.
 type ReadScope struct {

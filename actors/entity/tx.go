@@ -189,6 +189,8 @@ func (tx *Tx) appendToLog(e *Event, body Message) uint64 {
 		tx.CountMessage()
 		tx.head.Ordinal++
 		tx.head.Message = e.Seq
+		tx.head.previousBy = tx.head.by
+		tx.head.by = e.header.by
 	}
 	e.header = header{class: t.Class, number: t.Number, ordinal: tx.head.Ordinal, prev: prev, at: e.At, by: e.header.by}
 	tx.events = append(tx.events, e)
