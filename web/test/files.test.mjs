@@ -359,7 +359,7 @@ browserTest(
     ann.refusals = [409, 423, 507];
     ann.link.restore();
     await ann.writes('It is on its way');
-    await bob.sees('It is on its way');
+    await ann.sees('It is on its way');
     await ann.page.reload();
     await ann.sees('The whole morning');
     const first = ann.page;
@@ -368,22 +368,15 @@ browserTest(
     await Promise.all([breaks(), ann.context.unrouteAll()]);
     ann.link.restore();
     await bob.sees('The whole morning');
+    await bob.sees('It is on its way');
     for (const page of [first, ann.page])
       await until([0, 1], async () => [
         await page.getByRole('progressbar').count(),
         await page.getByRole('log').getByText('The whole morning').count(),
       ]);
 
-    const [
-      ,
-      {
-        body: {
-          content: { video },
-        },
-      },
-      ...more
-    ] = await history(bob, talk);
-    assert.deepEqual([more, video.width, video.poster.width, video.duration_ms > 0], [[], 640, 640, true]);
+    const [{ video }, ...more] = (await history(bob, talk)).map((event) => event.body.content);
+    assert.deepEqual([more.length, video.width, video.poster.width, video.duration_ms > 0], [1, 640, 640, true]);
     assert.equal((await ann.call('Files.List')).files.length, 2, 'the film and its poster are each uploaded once');
     assert.ok(ann.link.sent < 1.6 * sample.buffer.length, `${ann.link.sent} bytes were sent: it began anew`);
     await until(0, () => blobsKept(ann));

@@ -332,10 +332,6 @@ final class CommandQueue {
             forward.lastSeenSeq = lastSeen(in: forward.toConversationId)
             return forward as? Request ?? request
         }
-        if var poll = request as? API.CreatePollRequest, poll.lastSeenSeq == 0, poll.requestId.isEmpty {
-            poll.lastSeenSeq = lastSeen(in: poll.conversationId)
-            return poll as? Request ?? request
-        }
         return request
     }
 
