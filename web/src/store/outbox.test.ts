@@ -20,6 +20,8 @@ vi.doMock('@kith/sdk/connection', () => ({
   }),
 }));
 vi.doMock('../messaging/files/upload.ts', () => ({ uploadAll() {} }));
+const withTypedMentions = vi.fn();
+vi.doMock('../messaging/messages/typed-mentions.ts', () => ({ withTypedMentions }));
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
 /** A read returns its snapshot only when this promise resolves. */
@@ -48,6 +50,13 @@ async function afterACut(...actions: [string, object][]) {
   await Promise.all(all);
   return happened.join('');
 }
+
+it.each(['Messages.Send', 'Messages.Edit'])('repeats the lookup of a typed mention in %s', async (method) => {
+  const content = { text: { text: '@bob' } };
+  withTypedMentions.mockReset().mockRejectedValueOnce({ retryable: true }).mockResolvedValue(content);
+  expect(await afterACut([method, { conversation_id: 1, content }])).toBe('aA');
+  expect(withTypedMentions).toHaveBeenCalledTimes(2);
+});
 
 it('sends to two chats side by side', async () => {
   expect(await afterACut(['Messages.Send', { conversation_id: 1 }], ['Messages.Send', { conversation_id: 2 }])).toBe(

@@ -143,15 +143,25 @@ function isSafeToRepeat({ method, request }: OutboxItem) {
 /** Items older than this, in ms, may have been sent by another tab. It must stay below the SDK's 1-hour retry margin. */
 const maxFreshAge = 60_000;
 
+/** A message is sent without its typed mentions once their lookup has failed this often. */
+const maxLookupFailures = 8;
+const lookupFailures = new WeakMap<OutboxItem, number>();
+
 policy.beforeSend = (item) => {
   const sent = Date.now() - item.at < maxFreshAge ? undefined : firstSentInAnyTab(item);
-  if (item.method !== 'Messages.Send' && item.method !== 'Timers.Schedule') return sent;
+  if (!['Messages.Send', 'Messages.Edit', 'Timers.Schedule', 'Timers.ChangeScheduled'].includes(item.method))
+    return sent;
   const { request } = item as OutboxItem<'Messages.Send'>;
-  if (item.isCopy || !textOf(request.content).text?.includes('@')) return sent;
+  if (item.isCopy || !request.content || !textOf(request.content).text?.includes('@')) return sent;
   // Typed mentions are resolved only now, because the lookup needs a connection and must not reorder messages.
   const content = import('../messaging/messages/typed-mentions.ts')
     .then((m) => m.withTypedMentions(request.conversation_id!, request.content!))
-    .catch(() => request.content); // The message matters more than its notification.
+    .catch((error: KithError) => {
+      const failures = (lookupFailures.get(item) ?? 0) + 1;
+      lookupFailures.set(item, failures);
+      if (error.retryable && failures < maxLookupFailures) throw error; // The outbox tries the item again.
+      return request.content; // The message matters more than its notification.
+    });
   return Promise.all([sent, content]).then(
     ([fields, content]) => ({ ...fields, request: { ...request, content } }) as Partial<OutboxItem>,
   );

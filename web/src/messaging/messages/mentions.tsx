@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call } from '../../api/socket.ts';
+import { call, type KithError } from '../../api/socket.ts';
 import { botUsername, isAssistant, isBot, moderates, type Dialog } from '../../store/dialog.ts';
 import { perConversation } from '../../store/per-conversation.ts';
 import { dialog, knownPeople, me, nameOf, person, replacePeople, type Person } from '../../store/state.ts';
@@ -40,11 +40,11 @@ export async function loadMembers(conversation: number) {
 const foundAs = new Map<string, string>();
 export const usernameOf = (p: Person) => p.username ?? foundAs.get(p.user_id) ?? '';
 
-/** findUsername returns the ID of the user with a username, or undefined if the lookup fails. */
+/** findUsername returns the ID of the user with a username, or undefined if there is none. It rejects on a temporary error. */
 export const findUsername = (name: string) =>
   call('Profiles.Find', { username: name.normalize('NFKC') }).then(
     (found) => found.user_id,
-    () => undefined,
+    (error: KithError) => (error.retryable ? Promise.reject(error) : undefined),
   );
 
 /** seek finds members without scanning the group, by matching cached users and by exact username lookup. */

@@ -1,6 +1,7 @@
 // Turns a name that was typed or pasted after an @ into a mention, as if it had been chosen from the suggestions.
 
 import type { Content, TextEntity } from '@kith/sdk/types';
+import { connected } from '../../api/socket.ts';
 import { textOf, withCaption } from '../../store/message-content.ts';
 import { botUsername, isBot } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
@@ -49,6 +50,7 @@ async function loadCards(ids: string[]): Promise<Person[]> {
       .map((p) => p.user_id),
   );
   await fetchProfiles(ids.filter((id) => !cached.has(id)));
+  if (!connected.value) throw Object.assign(new Error('the connection was lost'), { retryable: true }); // Cards may be missing.
   return ids.map(person);
 }
 
