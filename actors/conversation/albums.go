@@ -21,11 +21,13 @@ type AlbumFilter struct {
 	creator string          // user ID of the album's creator; empty if erased
 
 	Moderates bool // the viewer can remove any item, and sees all items regardless of blocks
+	IsDeleted bool // the album's post is a placeholder
 }
 
 // AlbumFilter returns the filter for the album at seq. The viewer must be able to read its post.
 func (r *Reader) AlbumFilter(seq uint64) AlbumFilter {
-	b := AlbumFilter{reader: r, creator: r.v.Event(seq).By}
+	post := r.v.Event(seq)
+	b := AlbumFilter{reader: r, creator: post.By, IsDeleted: post.Body.(*pb.MessageSent).Revoked}
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: seq})
 	switch member := isCurrent(r.member); {
 	case member && row.GetKind() > pb.Readers_MEMBERS: // The album is unmoderated, so minors see only items from friends.
@@ -50,7 +52,7 @@ func (b AlbumFilter) SeesOthers() bool { return b.kind != 0 }
 // Sees reports whether the item is visible to the viewer.
 func (b AlbumFilter) Sees(entry *pb.AlbumEntry) bool {
 	switch by := Name(b.reader.v, entry.By); {
-	case by == "": // The uploader is being erased.
+	case by == "", b.IsDeleted && by == b.creator: // The item is being deleted.
 		return false
 	case b.IsUploader(entry) || b.Moderates:
 		return true
@@ -58,7 +60,7 @@ func (b AlbumFilter) Sees(entry *pb.AlbumEntry) bool {
 		return false
 	case by == b.creator: // The creator's privacy rules were already checked for the post.
 		return true
-	case b.kind == pb.Readers_MEMBERS && b.creator == b.reader.who.User: // Ignore blocks, so that creators can remove any item from their album.
+	case b.kind == pb.Readers_MEMBERS && b.creator == b.reader.who.User && !b.IsDeleted: // Ignore blocks, so that creators can remove any item from their album.
 		return true
 	default:
 		return b.reader.authorAllows(by, b.kind, entry.At)
@@ -74,7 +76,7 @@ func (b AlbumFilter) Prefetch(entry *pb.AlbumEntry) {
 
 // InAlbum reports whether the album at seq contains the file ref in an item that the caller can see.
 func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
-	if _, _, err := Post(v, seq); err != nil {
+	if _, _, err := PostOrPlaceholder(v, seq); err != nil {
 		return false
 	}
 	filter := NewReader(v, v.Caller()).AlbumFilter(seq)
@@ -88,7 +90,7 @@ func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 
 // AlbumItem returns an album item, or ErrAlbumItemNotFound if it is missing or hidden from the caller.
 func AlbumItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, error) {
-	if _, _, err := Post(v, key.Seq); err != nil {
+	if _, _, err := PostOrPlaceholder(v, key.Seq); err != nil {
 		return nil, err
 	}
 	if entry, ok := AlbumEntries.Get(v, key); ok && NewReader(v, v.Caller()).AlbumFilter(key.Seq).Sees(entry) {

@@ -40,13 +40,13 @@ func FirstThreadRoot(m *pb.Member) uint64 {
 	return max(m.Readable[len(m.Readable)-1].From, m.ThreadsFrom)
 }
 
-// ThreadRoot returns the message at seq if m may read its thread. It runs on the group or channel.
+// ThreadRoot returns the message or placeholder at seq if m may read its thread. It runs on the group or channel.
 func ThreadRoot(v *entity.View, m *pb.Member, scope entity.ReadScope, seq uint64) (*entity.Event, *pb.MessageSent, bool) {
 	if !isCurrent(m) || seq < FirstThreadRoot(m) {
 		return nil, nil, false
 	}
 	root, sent, err := MessageWithin(v, seq, scope)
-	return root, sent, err == nil && !sent.Revoked
+	return root, sent, err == nil && (!sent.Revoked || IsPlaceholder(v, root))
 }
 
 // ChatThreadAccess returns a user's access to the thread of the message at seq. It runs on the group or channel.

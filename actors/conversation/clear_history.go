@@ -26,6 +26,7 @@ func HideThrough(tx *entity.Tx, m *pb.Member, seq uint64, deleteChat bool) uint6
 		Info.Put(tx, info)
 	}
 	RecordHidden(tx, m, nil)
+	ReviewReaders(tx)
 	return seq
 }
 
@@ -60,7 +61,7 @@ func ErasesCleared(v entity.Viewer) bool {
 // ClearedByAll reports whether a cleared message must be erased, because every member has cleared or deleted
 // it. It ignores assistants.
 func ClearedByAll(v entity.Viewer, seq uint64) bool {
-	if !ErasesCleared(v) || seq > Of(v).HiddenThrough {
+	if !ErasesCleared(v) {
 		return false
 	}
 	for _, m := range Members.Scan(v, nil) {
@@ -69,4 +70,12 @@ func ClearedByAll(v entity.Viewer, seq uint64) bool {
 		}
 	}
 	return true
+}
+
+// ReviewCleared erases the messages of a direct conversation that only an erased member had kept.
+func ReviewCleared(tx *entity.Tx) {
+	info := Of(tx)
+	if info.GetType() == pb.Conversation_DIRECT && info.Erased > 0 && (info.HiddenThrough != 0 || HiddenCounts.Any(tx, nil)) && Members.Any(tx, nil) {
+		tx.Continue(&pb.EraseClearedPageRequest{Through: tx.Head().Seq})
+	}
 }

@@ -94,9 +94,13 @@ func lookupMember(v entity.Viewer, c entity.Caller) *pb.Member {
 	if !ok || m.UserId != c.User { // Guard against user number collisions.
 		return nil
 	}
-	if at := Of(v).GetDissolvedAt(); at != 0 && isCurrent(m) {
+	info := Of(v)
+	if at := info.GetDissolvedAt(); at != 0 && isCurrent(m) {
 		m = m.CloneVT()
 		closeAt(m, at)
+	}
+	if info.GetDeleted() && info.Type != pb.Conversation_THREAD {
+		return lastEventOnly(m)
 	}
 	return m
 }

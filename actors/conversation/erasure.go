@@ -12,6 +12,12 @@ var EraseMessages = policy.NewBool("account_delete_messages", true, policy.Setti
 	About: "deletes a user's messages for everyone when the user deletes their account. If false, the messages are kept and " +
 		"anonymized, as the kaliu profile's rules require."})
 
+// ErasesMessagesOf reports whether erasing an account deletes its messages. A bot's messages stay, because they are what
+// its users asked or paid for.
+func ErasesMessagesOf(v entity.Viewer, userID string) bool {
+	return EraseMessages.Of(v) && !entity.IsBot(userID)
+}
+
 // EraseMember deletes an erased user's membership rows, which anonymizes their member number. The kernel
 // deletes the user's other rows. It returns the seq range that may contain the user's messages.
 func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
@@ -47,6 +53,8 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	if info.Members == 0 {
 		DropPhoto(tx)
 	}
+	ReviewReaders(tx)
+	ReviewCleared(tx)
 	switch {
 	case info.Type == pb.Conversation_DIRECT:
 		return 1, tx.Head().Seq // The peer may still have history that the user cleared.
@@ -61,22 +69,17 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 }
 
 // AllMembersErased reports whether every current and former member, apart from bots and assistants, has been
-// erased. If so, it also clears the name, announcement, custom roles, activity and admin log.
+// erased. If so, it also calls ClearNames. It is false for a thread, whose readers are its parent's members.
 func AllMembersErased(tx *entity.Tx) bool {
+	if IsThread(tx) {
+		return false
+	}
 	for _, m := range Members.Scan(tx, nil) {
 		if !entity.IsAutomated(m.UserId) {
 			return false
 		}
 	}
-	info := Info.Edit(tx)
-	info.Name = ""
-	info.Announcement = ""
-	info.Roles = nil
-	ClearAdminLog(tx)
-	if Activity.Any(tx, nil) {
-		Activity.DeleteAll(tx, nil)
-	}
-	Info.Put(tx, info)
+	ClearNames(tx)
 	return true
 }
 

@@ -162,7 +162,7 @@ func RequireFileAccess(v entity.Viewer) (*pb.Member, error) {
 // of a public chat do not require membership, and me may be nil for them.
 func MessageForDownload(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
 	if HasPosts(v) {
-		if _, post, err := Post(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
+		if _, post, err := PostOrPlaceholder(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
 			return nil, post, nil
 		}
 	}
@@ -280,6 +280,33 @@ func (s fileSlot) file() *pb.OwnFile {
 		f.Metadata.Blur = in.Blur
 	}
 	return f
+}
+
+// ScrubFile removes from c what describes the file ref: its name, tags, waveform and blurred preview. It reports
+// whether c changed.
+func ScrubFile(c *pb.Content, ref string) bool {
+	size := c.SizeVT()
+	for _, s := range fileSlots(c) {
+		if s.media.GetRef() != ref {
+			continue
+		}
+		switch in := s.in.(type) {
+		case *pb.File:
+			in.Name = ""
+			in.Audio = nil
+		case *pb.Link:
+			in.Blur = nil
+		case *pb.Voice:
+			in.Waveform = nil
+		case *pb.Image:
+			in.Blur = nil
+		case *pb.Video:
+			if in.Poster != nil {
+				in.Poster.Blur = nil
+			}
+		}
+	}
+	return c.SizeVT() != size
 }
 
 func requireKind(is bool, kind string) error {

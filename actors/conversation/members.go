@@ -255,6 +255,7 @@ func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	if info.Members == 0 {
 		DropPhoto(tx)
 		DeleteDetails(tx)
+		ReviewReaders(tx)
 	}
 }
 
@@ -305,18 +306,6 @@ func closeAt(m *pb.Member, seq uint64) {
 	m.Roles = nil
 	m.Title = ""
 	m.Readable[len(m.Readable)-1].Through = seq
-}
-
-// Dissolve emits said as the conversation's final event. Afterward no one can send, receive or join. Call
-// ClosePage to update the member rows in batches.
-func Dissolve(tx *entity.Tx, said entity.Message) {
-	ClearAdminLog(tx)
-	DeleteDetails(tx)
-	DropPhoto(tx)
-	seq := tx.EmitLast(said, entity.Everybody)
-	info := Info.Edit(tx)
-	info.DissolvedAt = seq
-	Info.Put(tx, info)
 }
 
 // ClosePage ends one batch of memberships in a dissolved conversation, starting after the given user

@@ -100,7 +100,7 @@ func SkipHiddenPosts(v *entity.View, before, span uint64) (next uint64, found bo
 		switch {
 		case before-seq > span || len(filter.hidden) == maxSkippedClasses:
 			next = seq
-		case !filter.Hides(seq, author) && !isRevokedBody(body):
+		case !filter.Hides(seq, author) && (!isRevokedBody(body) || hasDependents(v, seq)):
 			next = seq
 			found = true
 		}

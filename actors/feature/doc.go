@@ -312,6 +312,7 @@
 //     in After(ConsentWithdrawn).
 //   - Delete a message's rows with the message: in After(MessageRevoked), and in
 //     After(MessagesExpired) with a DeleteRange that starts at conversation.FirstDeleted.
+//     Keep what other users attached to a revoked message: see conversation.IsPlaceholder.
 //   - When a user is erased, the kernel deletes rows according to each table's erase option. For
 //     extra cleanup, use After(AccountErased), which runs on the user, or
 //     Before(ForgetPersonRequest), which runs on each conversation.

@@ -40,6 +40,7 @@ type AlbumView struct {
 	// Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
 	// users about this before they add items.
 	OnWeb         bool `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
+	Deleted       bool `protobuf:"varint,13,opt,name=deleted,proto3" json:"deleted,omitempty"` // True if the album's post was deleted. It has no title or creator, and keeps only other users' items.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -147,6 +148,13 @@ func (x *AlbumView) GetPendingRemoval() uint32 {
 func (x *AlbumView) GetOnWeb() bool {
 	if x != nil {
 		return x.OnWeb
+	}
+	return false
+}
+
+func (x *AlbumView) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
 	}
 	return false
 }
@@ -1288,6 +1296,7 @@ type SweepAlbumsRequest struct {
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // seq and item_id identify the last item that was scanned.
 	ItemId        uint64                 `protobuf:"varint,3,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
+	OneAlbum      bool                   `protobuf:"varint,4,opt,name=one_album,json=oneAlbum,proto3" json:"one_album,omitempty"` // Whether to stop at the end of the album `seq`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1343,6 +1352,13 @@ func (x *SweepAlbumsRequest) GetItemId() uint64 {
 	return 0
 }
 
+func (x *SweepAlbumsRequest) GetOneAlbum() bool {
+	if x != nil {
+		return x.OneAlbum
+	}
+	return false
+}
+
 type SweepAlbumsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1379,6 +1395,66 @@ func (*SweepAlbumsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{21}
 }
 
+type ScrubAlbumsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // seq and item_id identify the last item that was scanned.
+	ItemId        uint64                 `protobuf:"varint,3,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScrubAlbumsRequest) Reset() {
+	*x = ScrubAlbumsRequest{}
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScrubAlbumsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScrubAlbumsRequest) ProtoMessage() {}
+
+func (x *ScrubAlbumsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScrubAlbumsRequest.ProtoReflect.Descriptor instead.
+func (*ScrubAlbumsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ScrubAlbumsRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *ScrubAlbumsRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *ScrubAlbumsRequest) GetItemId() uint64 {
+	if x != nil {
+		return x.ItemId
+	}
+	return 0
+}
+
 type ClearAlbumsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -1389,7 +1465,7 @@ type ClearAlbumsRequest struct {
 
 func (x *ClearAlbumsRequest) Reset() {
 	*x = ClearAlbumsRequest{}
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[22]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1477,7 @@ func (x *ClearAlbumsRequest) String() string {
 func (*ClearAlbumsRequest) ProtoMessage() {}
 
 func (x *ClearAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[22]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1490,7 @@ func (x *ClearAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*ClearAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClearAlbumsRequest) GetFrom() uint64 {
@@ -1439,7 +1515,7 @@ type ClearAlbumsResponse struct {
 
 func (x *ClearAlbumsResponse) Reset() {
 	*x = ClearAlbumsResponse{}
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[23]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1527,7 @@ func (x *ClearAlbumsResponse) String() string {
 func (*ClearAlbumsResponse) ProtoMessage() {}
 
 func (x *ClearAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[23]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1540,7 @@ func (x *ClearAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*ClearAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{24}
 }
 
 // AlbumChanged is sent when an album or its items change. Clients should refetch the album.
@@ -1477,7 +1553,7 @@ type AlbumChanged struct {
 
 func (x *AlbumChanged) Reset() {
 	*x = AlbumChanged{}
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[24]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1565,7 @@ func (x *AlbumChanged) String() string {
 func (*AlbumChanged) ProtoMessage() {}
 
 func (x *AlbumChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[24]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1578,7 @@ func (x *AlbumChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumChanged.ProtoReflect.Descriptor instead.
 func (*AlbumChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AlbumChanged) GetSeq() uint64 {
@@ -1526,7 +1602,7 @@ type AlbumSettings struct {
 
 func (x *AlbumSettings) Reset() {
 	*x = AlbumSettings{}
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[25]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1614,7 @@ func (x *AlbumSettings) String() string {
 func (*AlbumSettings) ProtoMessage() {}
 
 func (x *AlbumSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[25]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1627,7 @@ func (x *AlbumSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumSettings.ProtoReflect.Descriptor instead.
 func (*AlbumSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AlbumSettings) GetShared() bool {
@@ -1605,7 +1681,7 @@ type AlbumEntry struct {
 
 func (x *AlbumEntry) Reset() {
 	*x = AlbumEntry{}
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[26]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1617,7 +1693,7 @@ func (x *AlbumEntry) String() string {
 func (*AlbumEntry) ProtoMessage() {}
 
 func (x *AlbumEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[26]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1630,7 +1706,7 @@ func (x *AlbumEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumEntry.ProtoReflect.Descriptor instead.
 func (*AlbumEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AlbumEntry) GetBy() uint32 {
@@ -1686,7 +1762,7 @@ var File_actors_feature_community_albums_albums_proto protoreflect.FileDescripto
 
 const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\n" +
-	",actors/feature/community/albums/albums.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa8\x02\n" +
+	",actors/feature/community/albums/albums.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc2\x02\n" +
 	"\tAlbumView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x0e\n" +
@@ -1699,7 +1775,8 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\amay_add\x18\t \x01(\bR\x06mayAdd\x12'\n" +
 	"\x0fpending_removal\x18\n" +
 	" \x01(\rR\x0ependingRemoval\x12\x15\n" +
-	"\x06on_web\x18\f \x01(\bR\x05onWebJ\x04\b\v\x10\f\"\xbf\x01\n" +
+	"\x06on_web\x18\f \x01(\bR\x05onWeb\x12\x18\n" +
+	"\adeleted\x18\r \x01(\bR\adeletedJ\x04\b\v\x10\f\"\xbf\x01\n" +
 	"\rAlbumItemView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12'\n" +
 	"\x04item\x18\x02 \x01(\v2\x13.kith.v1.Album.ItemR\x04item\x12\x18\n" +
@@ -1782,12 +1859,17 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\x12\x17\n" +
 	"\acase_id\x18\x03 \x01(\x04R\x06caseId\x12\x16\n" +
 	"\x06hidden\x18\x04 \x01(\bR\x06hidden\"\x1c\n" +
-	"\x1aSetAlbumItemHiddenResponse\"W\n" +
+	"\x1aSetAlbumItemHiddenResponse\"t\n" +
 	"\x12SweepAlbumsRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x03 \x01(\x04R\x06itemId\"\x15\n" +
-	"\x13SweepAlbumsResponse\"B\n" +
+	"\aitem_id\x18\x03 \x01(\x04R\x06itemId\x12\x1b\n" +
+	"\tone_album\x18\x04 \x01(\bR\boneAlbum\"\x15\n" +
+	"\x13SweepAlbumsResponse\"Q\n" +
+	"\x12ScrubAlbumsRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
+	"\aitem_id\x18\x03 \x01(\x04R\x06itemId\"B\n" +
 	"\x12ClearAlbumsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x15\n" +
@@ -1808,7 +1890,7 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12!\n" +
 	"\thidden_by\x18\t \x01(\x04B\x04\xb0\xb5\x18\x01R\bhiddenBy\x12\x1b\n" +
 	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
-	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02byJ\x04\b\x05\x10\x06J\x04\b\x06\x10\a2\xb0\b\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02byJ\x04\b\x05\x10\x06J\x04\b\x06\x10\a2\x86\t\n" +
 	"\x06Albums\x12a\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12a\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12]\n" +
@@ -1820,6 +1902,7 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
 	"\tSetHidden\x12\".kith.v1.SetAlbumItemHiddenRequest\x1a#.kith.v1.SetAlbumItemHiddenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
+	"\tScrubPage\x12\x1b.kith.v1.ScrubAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
 	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1834,7 +1917,7 @@ func file_actors_feature_community_albums_albums_proto_rawDescGZIP() []byte {
 	return file_actors_feature_community_albums_albums_proto_rawDescData
 }
 
-var file_actors_feature_community_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_actors_feature_community_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_actors_feature_community_albums_albums_proto_goTypes = []any{
 	(*AlbumView)(nil),                  // 0: kith.v1.AlbumView
 	(*AlbumItemView)(nil),              // 1: kith.v1.AlbumItemView
@@ -1858,23 +1941,24 @@ var file_actors_feature_community_albums_albums_proto_goTypes = []any{
 	(*SetAlbumItemHiddenResponse)(nil), // 19: kith.v1.SetAlbumItemHiddenResponse
 	(*SweepAlbumsRequest)(nil),         // 20: kith.v1.SweepAlbumsRequest
 	(*SweepAlbumsResponse)(nil),        // 21: kith.v1.SweepAlbumsResponse
-	(*ClearAlbumsRequest)(nil),         // 22: kith.v1.ClearAlbumsRequest
-	(*ClearAlbumsResponse)(nil),        // 23: kith.v1.ClearAlbumsResponse
-	(*AlbumChanged)(nil),               // 24: kith.v1.AlbumChanged
-	(*AlbumSettings)(nil),              // 25: kith.v1.AlbumSettings
-	(*AlbumEntry)(nil),                 // 26: kith.v1.AlbumEntry
-	(*Album_Item)(nil),                 // 27: kith.v1.Album.Item
-	(*Readers)(nil),                    // 28: kith.v1.Readers
+	(*ScrubAlbumsRequest)(nil),         // 22: kith.v1.ScrubAlbumsRequest
+	(*ClearAlbumsRequest)(nil),         // 23: kith.v1.ClearAlbumsRequest
+	(*ClearAlbumsResponse)(nil),        // 24: kith.v1.ClearAlbumsResponse
+	(*AlbumChanged)(nil),               // 25: kith.v1.AlbumChanged
+	(*AlbumSettings)(nil),              // 26: kith.v1.AlbumSettings
+	(*AlbumEntry)(nil),                 // 27: kith.v1.AlbumEntry
+	(*Album_Item)(nil),                 // 28: kith.v1.Album.Item
+	(*Readers)(nil),                    // 29: kith.v1.Readers
 }
 var file_actors_feature_community_albums_albums_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.AlbumView.preview:type_name -> kith.v1.AlbumItemView
-	27, // 1: kith.v1.AlbumItemView.item:type_name -> kith.v1.Album.Item
-	28, // 2: kith.v1.CreateAlbumRequest.readers:type_name -> kith.v1.Readers
+	28, // 1: kith.v1.AlbumItemView.item:type_name -> kith.v1.Album.Item
+	29, // 2: kith.v1.CreateAlbumRequest.readers:type_name -> kith.v1.Readers
 	0,  // 3: kith.v1.ListAlbumsResponse.albums:type_name -> kith.v1.AlbumView
 	0,  // 4: kith.v1.GetAlbumResponse.album:type_name -> kith.v1.AlbumView
 	1,  // 5: kith.v1.AlbumItemsResponse.items:type_name -> kith.v1.AlbumItemView
-	27, // 6: kith.v1.AddToAlbumRequest.items:type_name -> kith.v1.Album.Item
-	27, // 7: kith.v1.AlbumEntry.item:type_name -> kith.v1.Album.Item
+	28, // 6: kith.v1.AddToAlbumRequest.items:type_name -> kith.v1.Album.Item
+	28, // 7: kith.v1.AlbumEntry.item:type_name -> kith.v1.Album.Item
 	2,  // 8: kith.v1.Albums.Create:input_type -> kith.v1.CreateAlbumRequest
 	4,  // 9: kith.v1.Albums.Change:input_type -> kith.v1.ChangeAlbumRequest
 	6,  // 10: kith.v1.Albums.List:input_type -> kith.v1.ListAlbumsRequest
@@ -1885,20 +1969,22 @@ var file_actors_feature_community_albums_albums_proto_depIdxs = []int32{
 	16, // 15: kith.v1.Albums.Remove:input_type -> kith.v1.RemoveAlbumItemRequest
 	18, // 16: kith.v1.Albums.SetHidden:input_type -> kith.v1.SetAlbumItemHiddenRequest
 	20, // 17: kith.v1.Albums.SweepPage:input_type -> kith.v1.SweepAlbumsRequest
-	22, // 18: kith.v1.Albums.ClearPage:input_type -> kith.v1.ClearAlbumsRequest
-	3,  // 19: kith.v1.Albums.Create:output_type -> kith.v1.CreateAlbumResponse
-	5,  // 20: kith.v1.Albums.Change:output_type -> kith.v1.ChangeAlbumResponse
-	7,  // 21: kith.v1.Albums.List:output_type -> kith.v1.ListAlbumsResponse
-	9,  // 22: kith.v1.Albums.Get:output_type -> kith.v1.GetAlbumResponse
-	11, // 23: kith.v1.Albums.Items:output_type -> kith.v1.AlbumItemsResponse
-	13, // 24: kith.v1.Albums.Add:output_type -> kith.v1.AddToAlbumResponse
-	15, // 25: kith.v1.Albums.Caption:output_type -> kith.v1.CaptionAlbumItemResponse
-	17, // 26: kith.v1.Albums.Remove:output_type -> kith.v1.RemoveAlbumItemResponse
-	19, // 27: kith.v1.Albums.SetHidden:output_type -> kith.v1.SetAlbumItemHiddenResponse
-	21, // 28: kith.v1.Albums.SweepPage:output_type -> kith.v1.SweepAlbumsResponse
-	23, // 29: kith.v1.Albums.ClearPage:output_type -> kith.v1.ClearAlbumsResponse
-	19, // [19:30] is the sub-list for method output_type
-	8,  // [8:19] is the sub-list for method input_type
+	22, // 18: kith.v1.Albums.ScrubPage:input_type -> kith.v1.ScrubAlbumsRequest
+	23, // 19: kith.v1.Albums.ClearPage:input_type -> kith.v1.ClearAlbumsRequest
+	3,  // 20: kith.v1.Albums.Create:output_type -> kith.v1.CreateAlbumResponse
+	5,  // 21: kith.v1.Albums.Change:output_type -> kith.v1.ChangeAlbumResponse
+	7,  // 22: kith.v1.Albums.List:output_type -> kith.v1.ListAlbumsResponse
+	9,  // 23: kith.v1.Albums.Get:output_type -> kith.v1.GetAlbumResponse
+	11, // 24: kith.v1.Albums.Items:output_type -> kith.v1.AlbumItemsResponse
+	13, // 25: kith.v1.Albums.Add:output_type -> kith.v1.AddToAlbumResponse
+	15, // 26: kith.v1.Albums.Caption:output_type -> kith.v1.CaptionAlbumItemResponse
+	17, // 27: kith.v1.Albums.Remove:output_type -> kith.v1.RemoveAlbumItemResponse
+	19, // 28: kith.v1.Albums.SetHidden:output_type -> kith.v1.SetAlbumItemHiddenResponse
+	21, // 29: kith.v1.Albums.SweepPage:output_type -> kith.v1.SweepAlbumsResponse
+	21, // 30: kith.v1.Albums.ScrubPage:output_type -> kith.v1.SweepAlbumsResponse
+	24, // 31: kith.v1.Albums.ClearPage:output_type -> kith.v1.ClearAlbumsResponse
+	20, // [20:32] is the sub-list for method output_type
+	8,  // [8:20] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1918,7 +2004,7 @@ func file_actors_feature_community_albums_albums_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_albums_albums_proto_rawDesc), len(file_actors_feature_community_albums_albums_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

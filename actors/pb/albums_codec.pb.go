@@ -205,6 +205,16 @@ func (m *SweepAlbumsResponse) CloneVT() *SweepAlbumsResponse {
 	return ProtoClone(m).(*SweepAlbumsResponse)
 }
 
+func (m *ScrubAlbumsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ScrubAlbumsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScrubAlbumsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ScrubAlbumsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScrubAlbumsRequest) CloneVT() *ScrubAlbumsRequest {
+	return ProtoClone(m).(*ScrubAlbumsRequest)
+}
+
 func (m *ClearAlbumsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ClearAlbumsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ClearAlbumsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -382,6 +382,7 @@ type ThreadStartedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	Commented     bool                   `protobuf:"varint,2,opt,name=commented,proto3" json:"commented,omitempty"` // True if the thread received a comment, false if it was only opened.
+	Emptied       bool                   `protobuf:"varint,3,opt,name=emptied,proto3" json:"emptied,omitempty"`     // True if the thread's last comment was deleted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -426,6 +427,13 @@ func (x *ThreadStartedRequest) GetSeq() uint64 {
 func (x *ThreadStartedRequest) GetCommented() bool {
 	if x != nil {
 		return x.Commented
+	}
+	return false
+}
+
+func (x *ThreadStartedRequest) GetEmptied() bool {
+	if x != nil {
+		return x.Emptied
 	}
 	return false
 }
@@ -1614,10 +1622,11 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\x06access\x18\x03 \x01(\v2\x1b.kith.v1.PostAccessResponseR\x06access\"[\n" +
 	"\x15ThreadSummaryResponse\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12,\n" +
-	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"F\n" +
+	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"`\n" +
 	"\x14ThreadStartedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x1c\n" +
-	"\tcommented\x18\x02 \x01(\bR\tcommented\"\x17\n" +
+	"\tcommented\x18\x02 \x01(\bR\tcommented\x12\x18\n" +
+	"\aemptied\x18\x03 \x01(\bR\aemptied\"\x17\n" +
 	"\x15ThreadStartedResponse\")\n" +
 	"\x13ReviewThreadRequest\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\"\x16\n" +

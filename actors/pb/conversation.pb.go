@@ -1271,6 +1271,8 @@ type Conversation struct {
 	// The seq of the GroupDissolved event, which ends all memberships, or 0 if the conversation is not
 	// dissolved.
 	DissolvedAt uint64 `protobuf:"varint,12,opt,name=dissolved_at,json=dissolvedAt,proto3" json:"dissolved_at,omitempty"`
+	Deleted     bool   `protobuf:"varint,60,opt,name=deleted,proto3" json:"deleted,omitempty"`       // Whether the dissolved conversation's history is being erased, or has been.
+	Abandoned   bool   `protobuf:"varint,61,opt,name=abandoned,proto3" json:"abandoned,omitempty"`   // Whether it was dissolved for lack of an owner, and keeps its history.
 	Signatures  bool   `protobuf:"varint,13,opt,name=signatures,proto3" json:"signatures,omitempty"` // Whether a channel's posts show their authors.
 	// In a direct conversation, the number of the member who has yet to accept a message request (even one
 	// that was not delivered), or 0. That member's activity is hidden from the requester.
@@ -1446,6 +1448,20 @@ func (x *Conversation) GetDissolvedAt() uint64 {
 		return x.DissolvedAt
 	}
 	return 0
+}
+
+func (x *Conversation) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *Conversation) GetAbandoned() bool {
+	if x != nil {
+		return x.Abandoned
+	}
+	return false
 }
 
 func (x *Conversation) GetSignatures() bool {
@@ -2316,7 +2332,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xd8\x0f\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x9c\x10\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2336,6 +2352,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\vlatest_from\x18\v \x01(\x04R\n" +
 	"latestFrom\x12!\n" +
 	"\fdissolved_at\x18\f \x01(\x04R\vdissolvedAt\x12\x1e\n" +
+	"\adeleted\x18< \x01(\bB\x04\xb0\xb5\x18\x01R\adeleted\x12\"\n" +
+	"\tabandoned\x18= \x01(\bB\x04\xb0\xb5\x18\x01R\tabandoned\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\r \x01(\bR\n" +
 	"signatures\x12\x14\n" +

@@ -300,6 +300,8 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.Large = m.Large
 	r.LatestFrom = m.LatestFrom
 	r.DissolvedAt = m.DissolvedAt
+	r.Deleted = m.Deleted
+	r.Abandoned = m.Abandoned
 	r.Signatures = m.Signatures
 	r.Asked = m.Asked
 	r.AskedOrdinal = m.AskedOrdinal
@@ -1350,6 +1352,30 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x5
 		i--
 		dAtA[i] = 0xe8
+	}
+	if m.Abandoned {
+		i--
+		if m.Abandoned {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xe8
+	}
+	if m.Deleted {
+		i--
+		if m.Deleted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xe0
 	}
 	if m.ImportState != nil {
 		size, err := m.ImportState.MarshalToSizedBufferVT(dAtA[:i])
@@ -2701,6 +2727,12 @@ func (m *Conversation) SizeVT() (n int) {
 	if m.ImportState != nil {
 		l = m.ImportState.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Deleted {
+		n += 3
+	}
+	if m.Abandoned {
+		n += 3
 	}
 	if m.MaxMembers != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.MaxMembers))
@@ -6010,6 +6042,46 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 60:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Deleted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Deleted = bool(v != 0)
+		case 61:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Abandoned", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Abandoned = bool(v != 0)
 		case 93:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field MaxMembers", wireType)

@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{85, 0}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{96, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{86, 0}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{97, 0}
 }
 
 type BeginFileRequest struct {
@@ -1904,6 +1904,7 @@ type UseFileRequest struct {
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
 	Cover         bool                   `protobuf:"varint,3,opt,name=cover,proto3" json:"cover,omitempty"`
+	Lent          bool                   `protobuf:"varint,4,opt,name=lent,proto3" json:"lent,omitempty"` // See MessageFiles.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1959,6 +1960,13 @@ func (x *UseFileRequest) GetCover() bool {
 	return false
 }
 
+func (x *UseFileRequest) GetLent() bool {
+	if x != nil {
+		return x.Lent
+	}
+	return false
+}
+
 type UseFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1995,6 +2003,530 @@ func (*UseFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{34}
 }
 
+type AnnounceDeletedFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	After         []byte                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // A cursor into the owner's rows.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnnounceDeletedFileRequest) Reset() {
+	*x = AnnounceDeletedFileRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnnounceDeletedFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnnounceDeletedFileRequest) ProtoMessage() {}
+
+func (x *AnnounceDeletedFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnnounceDeletedFileRequest.ProtoReflect.Descriptor instead.
+func (*AnnounceDeletedFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *AnnounceDeletedFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *AnnounceDeletedFileRequest) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+type ScrubFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"` // The seq of the last message that was examined.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScrubFileRequest) Reset() {
+	*x = ScrubFileRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScrubFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScrubFileRequest) ProtoMessage() {}
+
+func (x *ScrubFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScrubFileRequest.ProtoReflect.Descriptor instead.
+func (*ScrubFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *ScrubFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *ScrubFileRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ScrubFileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScrubFileResponse) Reset() {
+	*x = ScrubFileResponse{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScrubFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScrubFileResponse) ProtoMessage() {}
+
+func (x *ScrubFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScrubFileResponse.ProtoReflect.Descriptor instead.
+func (*ScrubFileResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{37}
+}
+
+type KeepOrphanRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	File          *OrphanedFile          `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeepOrphanRequest) Reset() {
+	*x = KeepOrphanRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeepOrphanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeepOrphanRequest) ProtoMessage() {}
+
+func (x *KeepOrphanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeepOrphanRequest.ProtoReflect.Descriptor instead.
+func (*KeepOrphanRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *KeepOrphanRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *KeepOrphanRequest) GetFile() *OrphanedFile {
+	if x != nil {
+		return x.File
+	}
+	return nil
+}
+
+type UseOrphanRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	Cover         bool                   `protobuf:"varint,3,opt,name=cover,proto3" json:"cover,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UseOrphanRequest) Reset() {
+	*x = UseOrphanRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UseOrphanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UseOrphanRequest) ProtoMessage() {}
+
+func (x *UseOrphanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UseOrphanRequest.ProtoReflect.Descriptor instead.
+func (*UseOrphanRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *UseOrphanRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *UseOrphanRequest) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *UseOrphanRequest) GetCover() bool {
+	if x != nil {
+		return x.Cover
+	}
+	return false
+}
+
+type ExpireOrphanRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireOrphanRequest) Reset() {
+	*x = ExpireOrphanRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireOrphanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireOrphanRequest) ProtoMessage() {}
+
+func (x *ExpireOrphanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireOrphanRequest.ProtoReflect.Descriptor instead.
+func (*ExpireOrphanRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *ExpireOrphanRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type ReviewOrphansRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         string                 `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewOrphansRequest) Reset() {
+	*x = ReviewOrphansRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewOrphansRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewOrphansRequest) ProtoMessage() {}
+
+func (x *ReviewOrphansRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewOrphansRequest.ProtoReflect.Descriptor instead.
+func (*ReviewOrphansRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *ReviewOrphansRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+type ShareOrphanRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareOrphanRequest) Reset() {
+	*x = ShareOrphanRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareOrphanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareOrphanRequest) ProtoMessage() {}
+
+func (x *ShareOrphanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareOrphanRequest.ProtoReflect.Descriptor instead.
+func (*ShareOrphanRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *ShareOrphanRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *ShareOrphanRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type OrphanResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrphanResponse) Reset() {
+	*x = OrphanResponse{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrphanResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrphanResponse) ProtoMessage() {}
+
+func (x *OrphanResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrphanResponse.ProtoReflect.Descriptor instead.
+func (*OrphanResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{43}
+}
+
+type FindOrphanRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindOrphanRequest) Reset() {
+	*x = FindOrphanRequest{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindOrphanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindOrphanRequest) ProtoMessage() {}
+
+func (x *FindOrphanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindOrphanRequest.ProtoReflect.Descriptor instead.
+func (*FindOrphanRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *FindOrphanRequest) GetShard() string {
+	if x != nil {
+		return x.Shard
+	}
+	return ""
+}
+
+func (x *FindOrphanRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type FindOrphanResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	File          *OrphanedFile          `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindOrphanResponse) Reset() {
+	*x = FindOrphanResponse{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindOrphanResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindOrphanResponse) ProtoMessage() {}
+
+func (x *FindOrphanResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindOrphanResponse.ProtoReflect.Descriptor instead.
+func (*FindOrphanResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *FindOrphanResponse) GetFile() *OrphanedFile {
+	if x != nil {
+		return x.File
+	}
+	return nil
+}
+
 type FileCopiedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2004,7 +2536,7 @@ type FileCopiedRequest struct {
 
 func (x *FileCopiedRequest) Reset() {
 	*x = FileCopiedRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2548,7 @@ func (x *FileCopiedRequest) String() string {
 func (*FileCopiedRequest) ProtoMessage() {}
 
 func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2561,7 @@ func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedRequest.ProtoReflect.Descriptor instead.
 func (*FileCopiedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FileCopiedRequest) GetConversationId() uint64 {
@@ -2047,7 +2579,7 @@ type FileCopiedResponse struct {
 
 func (x *FileCopiedResponse) Reset() {
 	*x = FileCopiedResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2591,7 @@ func (x *FileCopiedResponse) String() string {
 func (*FileCopiedResponse) ProtoMessage() {}
 
 func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2604,7 @@ func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedResponse.ProtoReflect.Descriptor instead.
 func (*FileCopiedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 type ExpireFileRequest struct {
@@ -2084,7 +2616,7 @@ type ExpireFileRequest struct {
 
 func (x *ExpireFileRequest) Reset() {
 	*x = ExpireFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2628,7 @@ func (x *ExpireFileRequest) String() string {
 func (*ExpireFileRequest) ProtoMessage() {}
 
 func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2641,7 @@ func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileRequest.ProtoReflect.Descriptor instead.
 func (*ExpireFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ExpireFileRequest) GetId() uint64 {
@@ -2127,7 +2659,7 @@ type ExpireFileResponse struct {
 
 func (x *ExpireFileResponse) Reset() {
 	*x = ExpireFileResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2671,7 @@ func (x *ExpireFileResponse) String() string {
 func (*ExpireFileResponse) ProtoMessage() {}
 
 func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2684,7 @@ func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileResponse.ProtoReflect.Descriptor instead.
 func (*ExpireFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 type ReviewFilesRequest struct {
@@ -2164,7 +2696,7 @@ type ReviewFilesRequest struct {
 
 func (x *ReviewFilesRequest) Reset() {
 	*x = ReviewFilesRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2708,7 @@ func (x *ReviewFilesRequest) String() string {
 func (*ReviewFilesRequest) ProtoMessage() {}
 
 func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2721,7 @@ func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReviewFilesRequest) GetAfter() uint64 {
@@ -2207,7 +2739,7 @@ type ReviewFilesResponse struct {
 
 func (x *ReviewFilesResponse) Reset() {
 	*x = ReviewFilesResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2751,7 @@ func (x *ReviewFilesResponse) String() string {
 func (*ReviewFilesResponse) ProtoMessage() {}
 
 func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2764,7 @@ func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 type FileUsageRequest struct {
@@ -2246,7 +2778,7 @@ type FileUsageRequest struct {
 
 func (x *FileUsageRequest) Reset() {
 	*x = FileUsageRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2790,7 @@ func (x *FileUsageRequest) String() string {
 func (*FileUsageRequest) ProtoMessage() {}
 
 func (x *FileUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2803,7 @@ func (x *FileUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsageRequest.ProtoReflect.Descriptor instead.
 func (*FileUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FileUsageRequest) GetAccount() uint64 {
@@ -2298,7 +2830,7 @@ type FileUsageResponse struct {
 
 func (x *FileUsageResponse) Reset() {
 	*x = FileUsageResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2842,7 @@ func (x *FileUsageResponse) String() string {
 func (*FileUsageResponse) ProtoMessage() {}
 
 func (x *FileUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2855,7 @@ func (x *FileUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsageResponse.ProtoReflect.Descriptor instead.
 func (*FileUsageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FileUsageResponse) GetBytes() uint64 {
@@ -2351,7 +2883,7 @@ type ChargeEvidenceRequest struct {
 
 func (x *ChargeEvidenceRequest) Reset() {
 	*x = ChargeEvidenceRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2895,7 @@ func (x *ChargeEvidenceRequest) String() string {
 func (*ChargeEvidenceRequest) ProtoMessage() {}
 
 func (x *ChargeEvidenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2908,7 @@ func (x *ChargeEvidenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeEvidenceRequest.ProtoReflect.Descriptor instead.
 func (*ChargeEvidenceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ChargeEvidenceRequest) GetRef() string {
@@ -2410,7 +2942,7 @@ type PurgeEvidenceRequest struct {
 
 func (x *PurgeEvidenceRequest) Reset() {
 	*x = PurgeEvidenceRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2954,7 @@ func (x *PurgeEvidenceRequest) String() string {
 func (*PurgeEvidenceRequest) ProtoMessage() {}
 
 func (x *PurgeEvidenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2967,7 @@ func (x *PurgeEvidenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeEvidenceRequest.ProtoReflect.Descriptor instead.
 func (*PurgeEvidenceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PurgeEvidenceRequest) GetCaseId() uint64 {
@@ -2461,7 +2993,7 @@ type ChargeFileOwnerRequest struct {
 
 func (x *ChargeFileOwnerRequest) Reset() {
 	*x = ChargeFileOwnerRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +3005,7 @@ func (x *ChargeFileOwnerRequest) String() string {
 func (*ChargeFileOwnerRequest) ProtoMessage() {}
 
 func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +3018,7 @@ func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFileOwnerRequest.ProtoReflect.Descriptor instead.
 func (*ChargeFileOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ChargeFileOwnerRequest) GetBytes() int64 {
@@ -2505,7 +3037,7 @@ type ChargeFileTenantRequest struct {
 
 func (x *ChargeFileTenantRequest) Reset() {
 	*x = ChargeFileTenantRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +3049,7 @@ func (x *ChargeFileTenantRequest) String() string {
 func (*ChargeFileTenantRequest) ProtoMessage() {}
 
 func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +3062,7 @@ func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFileTenantRequest.ProtoReflect.Descriptor instead.
 func (*ChargeFileTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ChargeFileTenantRequest) GetBytes() int64 {
@@ -2548,7 +3080,7 @@ type ChargeFilesResponse struct {
 
 func (x *ChargeFilesResponse) Reset() {
 	*x = ChargeFilesResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2560,7 +3092,7 @@ func (x *ChargeFilesResponse) String() string {
 func (*ChargeFilesResponse) ProtoMessage() {}
 
 func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2573,7 +3105,7 @@ func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFilesResponse.ProtoReflect.Descriptor instead.
 func (*ChargeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 type PurgeFilesRequest struct {
@@ -2585,7 +3117,7 @@ type PurgeFilesRequest struct {
 
 func (x *PurgeFilesRequest) Reset() {
 	*x = PurgeFilesRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +3129,7 @@ func (x *PurgeFilesRequest) String() string {
 func (*PurgeFilesRequest) ProtoMessage() {}
 
 func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +3142,7 @@ func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeFilesRequest.ProtoReflect.Descriptor instead.
 func (*PurgeFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PurgeFilesRequest) GetAccount() uint64 {
@@ -2630,7 +3162,7 @@ type PurgeFilesResponse struct {
 
 func (x *PurgeFilesResponse) Reset() {
 	*x = PurgeFilesResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +3174,7 @@ func (x *PurgeFilesResponse) String() string {
 func (*PurgeFilesResponse) ProtoMessage() {}
 
 func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,7 +3187,7 @@ func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeFilesResponse.ProtoReflect.Descriptor instead.
 func (*PurgeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PurgeFilesResponse) GetFiles() uint32 {
@@ -2681,7 +3213,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2693,7 +3225,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2706,7 +3238,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -2728,7 +3260,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +3272,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +3285,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2794,7 +3326,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +3338,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +3351,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2847,7 +3379,7 @@ type CheckAttachmentRequest struct {
 
 func (x *CheckAttachmentRequest) Reset() {
 	*x = CheckAttachmentRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +3391,7 @@ func (x *CheckAttachmentRequest) String() string {
 func (*CheckAttachmentRequest) ProtoMessage() {}
 
 func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3404,7 @@ func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CheckAttachmentRequest) GetConversationId() uint64 {
@@ -2906,7 +3438,7 @@ type CheckAttachmentResponse struct {
 
 func (x *CheckAttachmentResponse) Reset() {
 	*x = CheckAttachmentResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2918,7 +3450,7 @@ func (x *CheckAttachmentResponse) String() string {
 func (*CheckAttachmentResponse) ProtoMessage() {}
 
 func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2931,7 +3463,7 @@ func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CheckAttachmentResponse) GetName() string {
@@ -2958,7 +3490,7 @@ type FindEvidenceFileRequest struct {
 
 func (x *FindEvidenceFileRequest) Reset() {
 	*x = FindEvidenceFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3502,7 @@ func (x *FindEvidenceFileRequest) String() string {
 func (*FindEvidenceFileRequest) ProtoMessage() {}
 
 func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3515,7 @@ func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
@@ -3010,7 +3542,7 @@ type ShareOwnFileRequest struct {
 
 func (x *ShareOwnFileRequest) Reset() {
 	*x = ShareOwnFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3554,7 @@ func (x *ShareOwnFileRequest) String() string {
 func (*ShareOwnFileRequest) ProtoMessage() {}
 
 func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3567,7 @@ func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ShareOwnFileRequest) GetCaseId() uint64 {
@@ -3062,7 +3594,7 @@ type ShareEvidenceFileRequest struct {
 
 func (x *ShareEvidenceFileRequest) Reset() {
 	*x = ShareEvidenceFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3606,7 @@ func (x *ShareEvidenceFileRequest) String() string {
 func (*ShareEvidenceFileRequest) ProtoMessage() {}
 
 func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3619,7 @@ func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
@@ -3117,7 +3649,7 @@ type ShareBlobRequest struct {
 
 func (x *ShareBlobRequest) Reset() {
 	*x = ShareBlobRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +3661,7 @@ func (x *ShareBlobRequest) String() string {
 func (*ShareBlobRequest) ProtoMessage() {}
 
 func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3674,7 @@ func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
 func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ShareBlobRequest) GetCaseId() uint64 {
@@ -3192,7 +3724,7 @@ type AttachEvidenceFileRequest struct {
 
 func (x *AttachEvidenceFileRequest) Reset() {
 	*x = AttachEvidenceFileRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3204,7 +3736,7 @@ func (x *AttachEvidenceFileRequest) String() string {
 func (*AttachEvidenceFileRequest) ProtoMessage() {}
 
 func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3749,7 @@ func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AttachEvidenceFileRequest) GetRef() string {
@@ -3256,7 +3788,7 @@ type ShareFileResponse struct {
 
 func (x *ShareFileResponse) Reset() {
 	*x = ShareFileResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3268,7 +3800,7 @@ func (x *ShareFileResponse) String() string {
 func (*ShareFileResponse) ProtoMessage() {}
 
 func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3281,7 +3813,7 @@ func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
 func (*ShareFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 type ReserveFilesRequest struct {
@@ -3295,7 +3827,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3307,7 +3839,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3320,7 +3852,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -3352,7 +3884,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3896,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3909,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 type DetachPageRequest struct {
@@ -3390,7 +3922,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3402,7 +3934,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3415,7 +3947,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -3440,7 +3972,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3984,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3997,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 type ForgetFilesPageRequest struct {
@@ -3478,7 +4010,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3490,7 +4022,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3503,7 +4035,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -3528,7 +4060,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +4072,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +4085,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 type CloseOnceRequest struct {
@@ -3565,7 +4097,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +4109,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +4122,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -3608,7 +4140,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +4152,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +4165,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 type RetainBlobRequest struct {
@@ -3648,7 +4180,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +4192,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +4205,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -3712,7 +4244,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +4256,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +4269,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 type ReleaseBlobRequest struct {
@@ -3750,7 +4282,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +4294,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +4307,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -3800,7 +4332,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3812,7 +4344,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3825,7 +4357,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{83}
 }
 
 type GetBlobRequest struct {
@@ -3838,7 +4370,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3850,7 +4382,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3863,7 +4395,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -3891,7 +4423,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3903,7 +4435,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3916,7 +4448,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -3951,7 +4483,7 @@ type ObjectReplacement struct {
 
 func (x *ObjectReplacement) Reset() {
 	*x = ObjectReplacement{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3963,7 +4495,7 @@ func (x *ObjectReplacement) String() string {
 func (*ObjectReplacement) ProtoMessage() {}
 
 func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3976,7 +4508,7 @@ func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
 func (*ObjectReplacement) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ObjectReplacement) GetOldObject() string {
@@ -4011,7 +4543,7 @@ type ReplaceObjectRequest struct {
 
 func (x *ReplaceObjectRequest) Reset() {
 	*x = ReplaceObjectRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4023,7 +4555,7 @@ func (x *ReplaceObjectRequest) String() string {
 func (*ReplaceObjectRequest) ProtoMessage() {}
 
 func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4036,7 +4568,7 @@ func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ReplaceObjectRequest) GetShard() string {
@@ -4073,7 +4605,7 @@ type ReplacePartObjectRequest struct {
 
 func (x *ReplacePartObjectRequest) Reset() {
 	*x = ReplacePartObjectRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4085,7 +4617,7 @@ func (x *ReplacePartObjectRequest) String() string {
 func (*ReplacePartObjectRequest) ProtoMessage() {}
 
 func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4098,7 +4630,7 @@ func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
@@ -4145,7 +4677,7 @@ type ReplaceObjectResponse struct {
 
 func (x *ReplaceObjectResponse) Reset() {
 	*x = ReplaceObjectResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4157,7 +4689,7 @@ func (x *ReplaceObjectResponse) String() string {
 func (*ReplaceObjectResponse) ProtoMessage() {}
 
 func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4170,7 +4702,7 @@ func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ReplaceObjectResponse) GetAccepted() bool {
@@ -4189,7 +4721,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4201,7 +4733,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4214,7 +4746,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -4233,7 +4765,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4245,7 +4777,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4790,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -4277,7 +4809,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4289,7 +4821,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4302,7 +4834,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -4320,7 +4852,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4332,7 +4864,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4345,7 +4877,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{93}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -4359,7 +4891,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4371,7 +4903,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4384,7 +4916,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -4404,7 +4936,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4416,7 +4948,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4429,7 +4961,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -4459,7 +4991,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4471,7 +5003,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4484,7 +5016,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -4579,14 +5111,15 @@ type OwnFile struct {
 	// The random key that encrypts the upload and its object at rest. Empty if they are stored as plaintext.
 	Key []byte `protobuf:"bytes,15,opt,name=key,proto3" json:"key,omitempty"`
 	// Whether the unfinished upload counts toward the tenant's storage. Version 1.0 did not count uploads.
-	Counted       bool `protobuf:"varint,16,opt,name=counted,proto3" json:"counted,omitempty"`
+	Counted       bool   `protobuf:"varint,16,opt,name=counted,proto3" json:"counted,omitempty"`
+	Lent          uint32 `protobuf:"varint,17,opt,name=lent,proto3" json:"lent,omitempty"` // How many of the references in `uses` are other users' messages.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[86]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4598,7 +5131,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[86]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4611,7 +5144,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -4726,6 +5259,91 @@ func (x *OwnFile) GetCounted() bool {
 	return false
 }
 
+func (x *OwnFile) GetLent() uint32 {
+	if x != nil {
+		return x.Lent
+	}
+	return 0
+}
+
+// An OrphanedFile is an erased user's file that conversations still refer to, such as a sticker that another user sent.
+type OrphanedFile struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The fields are those of OwnFile.
+	Content       string        `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
+	Metadata      *FileMetadata `protobuf:"bytes,2,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	At            int64         `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
+	Uses          uint32        `protobuf:"varint,4,opt,name=uses,proto3" json:"uses,omitempty"`
+	Covers        uint32        `protobuf:"varint,5,opt,name=covers,proto3" json:"covers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrphanedFile) Reset() {
+	*x = OrphanedFile{}
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrphanedFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrphanedFile) ProtoMessage() {}
+
+func (x *OrphanedFile) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrphanedFile.ProtoReflect.Descriptor instead.
+func (*OrphanedFile) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *OrphanedFile) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *OrphanedFile) GetMetadata() *FileMetadata {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *OrphanedFile) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *OrphanedFile) GetUses() uint32 {
+	if x != nil {
+		return x.Uses
+	}
+	return 0
+}
+
+func (x *OrphanedFile) GetCovers() uint32 {
+	if x != nil {
+		return x.Covers
+	}
+	return 0
+}
+
 // FileSpace tracks a user's storage usage.
 type FileSpace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4741,7 +5359,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[87]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4753,7 +5371,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[87]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4766,7 +5384,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -4822,7 +5440,7 @@ type EvidenceCharge struct {
 
 func (x *EvidenceCharge) Reset() {
 	*x = EvidenceCharge{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[88]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4834,7 +5452,7 @@ func (x *EvidenceCharge) String() string {
 func (*EvidenceCharge) ProtoMessage() {}
 
 func (x *EvidenceCharge) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[88]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4847,7 +5465,7 @@ func (x *EvidenceCharge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceCharge.ProtoReflect.Descriptor instead.
 func (*EvidenceCharge) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EvidenceCharge) GetCases() uint32 {
@@ -4861,6 +5479,7 @@ func (x *EvidenceCharge) GetCases() uint32 {
 type MessageFiles struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Refs  []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
+	Lent  bool                   `protobuf:"varint,5,opt,name=lent,proto3" json:"lent,omitempty"` // Whether the message's author did not upload the files, because it is a sticker or was imported.
 	// The remaining fields apply only to view-once images.
 	Until         int64  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`       // When the image is released, in Unix milliseconds. Zero for other messages.
 	Unopened      uint32 `protobuf:"varint,3,opt,name=unopened,proto3" json:"unopened,omitempty"` // The number of recipients who have not opened the image.
@@ -4871,7 +5490,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[89]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +5502,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[89]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +5515,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -4904,6 +5523,13 @@ func (x *MessageFiles) GetRefs() []string {
 		return x.Refs
 	}
 	return nil
+}
+
+func (x *MessageFiles) GetLent() bool {
+	if x != nil {
+		return x.Lent
+	}
+	return false
 }
 
 func (x *MessageFiles) GetUntil() int64 {
@@ -4938,7 +5564,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[90]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +5576,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[90]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +5589,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -4989,7 +5615,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[91]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5627,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[91]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5640,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{103}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -5030,7 +5656,7 @@ type EvidenceFile struct {
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[92]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5042,7 +5668,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[92]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5055,7 +5681,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -5101,7 +5727,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[93]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5739,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[93]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5752,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{93}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -5175,7 +5801,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[94]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5813,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[94]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5826,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{94}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -5223,7 +5849,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[95]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5861,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[95]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5248,7 +5874,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{95}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -5393,12 +6019,40 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04refs\x18\x02 \x03(\tR\x04refs\"?\n" +
 	"\x15DescribeFilesResponse\x12&\n" +
-	"\x05files\x18\x01 \x03(\v2\x10.kith.v1.OwnFileR\x05files\"L\n" +
+	"\x05files\x18\x01 \x03(\v2\x10.kith.v1.OwnFileR\x05files\"`\n" +
 	"\x0eUseFileRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05ended\x18\x02 \x01(\bR\x05ended\x12\x14\n" +
-	"\x05cover\x18\x03 \x01(\bR\x05cover\"\x11\n" +
-	"\x0fUseFileResponse\"<\n" +
+	"\x05cover\x18\x03 \x01(\bR\x05cover\x12\x12\n" +
+	"\x04lent\x18\x04 \x01(\bR\x04lent\"\x11\n" +
+	"\x0fUseFileResponse\"D\n" +
+	"\x1aAnnounceDeletedFileRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\fR\x05after\":\n" +
+	"\x10ScrubFileRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\"\x13\n" +
+	"\x11ScrubFileResponse\"P\n" +
+	"\x11KeepOrphanRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12)\n" +
+	"\x04file\x18\x02 \x01(\v2\x15.kith.v1.OrphanedFileR\x04file\"P\n" +
+	"\x10UseOrphanRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\x12\x14\n" +
+	"\x05cover\x18\x03 \x01(\bR\x05cover\"'\n" +
+	"\x13ExpireOrphanRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\",\n" +
+	"\x14ReviewOrphansRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\tR\x05after\"?\n" +
+	"\x12ShareOrphanRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"\x10\n" +
+	"\x0eOrphanResponse\";\n" +
+	"\x11FindOrphanRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"?\n" +
+	"\x12FindOrphanResponse\x12)\n" +
+	"\x04file\x18\x01 \x01(\v2\x15.kith.v1.OrphanedFileR\x04file\"<\n" +
 	"\x11FileCopiedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
 	"\x12FileCopiedResponse\"#\n" +
@@ -5548,7 +6202,7 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\bDOCUMENT\x10\x00\x12\t\n" +
 	"\x05IMAGE\x10\x01\x12\t\n" +
 	"\x05AUDIO\x10\x02\x12\t\n" +
-	"\x05VIDEO\x10\x03\"\xed\x04\n" +
+	"\x05VIDEO\x10\x03\"\x87\x05\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -5566,12 +6220,19 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\bpromised\x18\r \x01(\tB\x04\xb0\xb5\x18\x01R\bpromised\x12\x1c\n" +
 	"\x06covers\x18\x0e \x01(\rB\x04\xb0\xb5\x18\x01R\x06covers\x12\x19\n" +
 	"\x03key\x18\x0f \x01(\fB\a\xb0\xb5\x18\x01\x80\x01\x01R\x03key\x12\x1e\n" +
-	"\acounted\x18\x10 \x01(\bB\x04\xb0\xb5\x18\x01R\acounted\"8\n" +
+	"\acounted\x18\x10 \x01(\bB\x04\xb0\xb5\x18\x01R\acounted\x12\x18\n" +
+	"\x04lent\x18\x11 \x01(\rB\x04\xb0\xb5\x18\x01R\x04lent\"8\n" +
 	"\x05State\x12\r\n" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
 	"\x04HELD\x10\x02\x12\v\n" +
-	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\x81\x02\n" +
+	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\x82\x02\n" +
+	"\fOrphanedFile\x12\x18\n" +
+	"\acontent\x18\x01 \x01(\tR\acontent\x121\n" +
+	"\bmetadata\x18\x02 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
+	"\x04uses\x18\x04 \x01(\rR\x04uses\x12\x16\n" +
+	"\x06covers\x18\x05 \x01(\rR\x06covers:i\x9a\xb5\x18e\b\xa7\x02\x1aRto keep a file in other people’s chats after its uploader’s account is deleted0\x03@\x01J\x01\bR\x03refX\x01\"\x81\x02\n" +
 	"\tFileSpace\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x18\n" +
 	"\auploads\x18\x02 \x01(\rR\auploads\x12\x1d\n" +
@@ -5580,9 +6241,10 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\x05owner\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x05owner\x12+\n" +
 	"\x0eevidence_bytes\x18\x06 \x01(\x04B\x04\xb0\xb5\x18\x01R\revidenceBytes:9\x9a\xb5\x185\b\xa1\x02\x1a\x1dto enforce your storage limit*\vfiles/space0\x01@\x01X\x01\"b\n" +
 	"\x0eEvidenceCharge\x12\x1a\n" +
-	"\x05cases\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05cases:4\x9a\xb5\x180\b\xb2\a\x1a\x1dto enforce your storage limit0\x01@\x01J\x01\bR\x03refX\x01\"\xac\x01\n" +
+	"\x05cases\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05cases:4\x9a\xb5\x180\b\xb2\a\x1a\x1dto enforce your storage limit0\x01@\x01J\x01\bR\x03refX\x01\"\xc0\x01\n" +
 	"\fMessageFiles\x12\x12\n" +
-	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
+	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x12\n" +
+	"\x04lent\x18\x05 \x01(\bR\x04lent\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
 	"\bunopened\x18\x03 \x01(\rR\bunopened\x12\x16\n" +
 	"\x06closed\x18\x04 \x01(\bR\x06closed:>\x9a\xb5\x18:\b\xa2\x02\x1a,to delete a file once no message contains it0\x03@\x01J\x01\x01X\x02\"\x94\x01\n" +
@@ -5610,7 +6272,7 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\n" +
 	"file_bytes\x18\x02 \x01(\x04R\tfileBytes\x12!\n" +
 	"\fupload_bytes\x18\x03 \x01(\x04R\vuploadBytes\x124\n" +
-	"\x16encrypted_upload_bytes\x18\x04 \x01(\x04R\x14encryptedUploadBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\x92\x1f\n" +
+	"\x16encrypted_upload_bytes\x18\x04 \x01(\x04R\x14encryptedUploadBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xbe$\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12`\n" +
 	"\x0fBeginAttachment\x12\x1f.kith.v1.BeginAttachmentRequest\x1a .kith.v1.BeginAttachmentResponse\"\n" +
@@ -5631,7 +6293,17 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\x06Rescan\x12\x1a.kith.v1.RescanFileRequest\x1a\x1b.kith.v1.RescanFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
 	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12j\n" +
 	"\x0eDescribeForApp\x12 .kith.v1.DescribeAppFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12F\n" +
-	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12`\n" +
+	"\x0fAnnounceDeleted\x12#.kith.v1.AnnounceDeletedFileRequest\x1a\x1a.kith.v1.ScrubFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12L\n" +
+	"\x05Scrub\x12\x19.kith.v1.ScrubFileRequest\x1a\x1a.kith.v1.ScrubFileResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12O\n" +
+	"\n" +
+	"KeepOrphan\x12\x1a.kith.v1.KeepOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12M\n" +
+	"\tUseOrphan\x12\x19.kith.v1.UseOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
+	"\fExpireOrphan\x12\x1c.kith.v1.ExpireOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12U\n" +
+	"\rReviewOrphans\x12\x1d.kith.v1.ReviewOrphansRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Q\n" +
+	"\vShareOrphan\x12\x1b.kith.v1.ShareOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12[\n" +
+	"\n" +
+	"FindOrphan\x12\x1a.kith.v1.FindOrphanRequest\x1a\x1b.kith.v1.FindOrphanResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12O\n" +
 	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Expire\x12\x1a.kith.v1.ExpireFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12V\n" +
@@ -5662,8 +6334,9 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\rReplaceObject\x12\x1d.kith.v1.ReplaceObjectRequest\x1a\x1e.kith.v1.ReplaceObjectResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12k\n" +
 	"\x11ReplacePartObject\x12!.kith.v1.ReplacePartObjectRequest\x1a\x1e.kith.v1.ReplaceObjectResponse\"\x13\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x12Q\n" +
 	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xb0\x02\xaa\xb6\x18\x9b\x02\n" +
-	"Dto keep reported files as evidence, even if their owner deletes them\x1a\x8e\x01чтобы хранить файлы из жалоб как доказательства, даже если владелец их удалит\"B将被举报的文件留作证据，即使所有者已将其删除Z\x0ekith/actors/pbb\x06proto3"
+	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xe4\x04\xaa\xb6\x18\x9b\x02\n" +
+	"Dto keep reported files as evidence, even if their owner deletes them\x1a\x8e\x01чтобы хранить файлы из жалоб как доказательства, даже если владелец их удалит\"B将被举报的文件留作证据，即使所有者已将其删除\xaa\xb6\x18\xaf\x02\n" +
+	"Rto keep a file in other people’s chats after its uploader’s account is deleted\x1a\x91\x01чтобы файл остался в чужих чатах после удаления аккаунта того, кто его загрузил\"E用于在上传者的账号删除后，保留他人聊天中的文件Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_files_files_proto_rawDescOnce sync.Once
@@ -5678,223 +6351,254 @@ func file_actors_feature_messaging_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messaging_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messaging_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_actors_feature_messaging_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
 var file_actors_feature_messaging_files_files_proto_goTypes = []any{
-	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
-	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
-	(*BeginFileRequest)(nil),          // 2: kith.v1.BeginFileRequest
-	(*BeginAttachmentRequest)(nil),    // 3: kith.v1.BeginAttachmentRequest
-	(*BeginFileResponse)(nil),         // 4: kith.v1.BeginFileResponse
-	(*BeginAttachmentResponse)(nil),   // 5: kith.v1.BeginAttachmentResponse
-	(*ListFilesRequest)(nil),          // 6: kith.v1.ListFilesRequest
-	(*ListFilesResponse)(nil),         // 7: kith.v1.ListFilesResponse
-	(*FileItem)(nil),                  // 8: kith.v1.FileItem
-	(*DeleteFileRequest)(nil),         // 9: kith.v1.DeleteFileRequest
-	(*DeleteFileResponse)(nil),        // 10: kith.v1.DeleteFileResponse
-	(*FilePlace)(nil),                 // 11: kith.v1.FilePlace
-	(*LinkFileRequest)(nil),           // 12: kith.v1.LinkFileRequest
-	(*LinkFileResponse)(nil),          // 13: kith.v1.LinkFileResponse
-	(*SharedFilesRequest)(nil),        // 14: kith.v1.SharedFilesRequest
-	(*SharedFilesResponse)(nil),       // 15: kith.v1.SharedFilesResponse
-	(*OpenOnceRequest)(nil),           // 16: kith.v1.OpenOnceRequest
-	(*OpenOnceResponse)(nil),          // 17: kith.v1.OpenOnceResponse
-	(*OpenableRequest)(nil),           // 18: kith.v1.OpenableRequest
-	(*OpenableResponse)(nil),          // 19: kith.v1.OpenableResponse
-	(*UploadRequest)(nil),             // 20: kith.v1.UploadRequest
-	(*UploadResponse)(nil),            // 21: kith.v1.UploadResponse
-	(*FileProgressRequest)(nil),       // 22: kith.v1.FileProgressRequest
-	(*FileProgressResponse)(nil),      // 23: kith.v1.FileProgressResponse
-	(*FinishFileRequest)(nil),         // 24: kith.v1.FinishFileRequest
-	(*FinishFileResponse)(nil),        // 25: kith.v1.FinishFileResponse
-	(*UnscannedRequest)(nil),          // 26: kith.v1.UnscannedRequest
-	(*UnscannedResponse)(nil),         // 27: kith.v1.UnscannedResponse
-	(*RecordScanRequest)(nil),         // 28: kith.v1.RecordScanRequest
-	(*RecordScanResponse)(nil),        // 29: kith.v1.RecordScanResponse
-	(*RescanFileRequest)(nil),         // 30: kith.v1.RescanFileRequest
-	(*RescanFileResponse)(nil),        // 31: kith.v1.RescanFileResponse
-	(*DescribeFilesRequest)(nil),      // 32: kith.v1.DescribeFilesRequest
-	(*DescribeAppFilesRequest)(nil),   // 33: kith.v1.DescribeAppFilesRequest
-	(*DescribeFilesResponse)(nil),     // 34: kith.v1.DescribeFilesResponse
-	(*UseFileRequest)(nil),            // 35: kith.v1.UseFileRequest
-	(*UseFileResponse)(nil),           // 36: kith.v1.UseFileResponse
-	(*FileCopiedRequest)(nil),         // 37: kith.v1.FileCopiedRequest
-	(*FileCopiedResponse)(nil),        // 38: kith.v1.FileCopiedResponse
-	(*ExpireFileRequest)(nil),         // 39: kith.v1.ExpireFileRequest
-	(*ExpireFileResponse)(nil),        // 40: kith.v1.ExpireFileResponse
-	(*ReviewFilesRequest)(nil),        // 41: kith.v1.ReviewFilesRequest
-	(*ReviewFilesResponse)(nil),       // 42: kith.v1.ReviewFilesResponse
-	(*FileUsageRequest)(nil),          // 43: kith.v1.FileUsageRequest
-	(*FileUsageResponse)(nil),         // 44: kith.v1.FileUsageResponse
-	(*ChargeEvidenceRequest)(nil),     // 45: kith.v1.ChargeEvidenceRequest
-	(*PurgeEvidenceRequest)(nil),      // 46: kith.v1.PurgeEvidenceRequest
-	(*ChargeFileOwnerRequest)(nil),    // 47: kith.v1.ChargeFileOwnerRequest
-	(*ChargeFileTenantRequest)(nil),   // 48: kith.v1.ChargeFileTenantRequest
-	(*ChargeFilesResponse)(nil),       // 49: kith.v1.ChargeFilesResponse
-	(*PurgeFilesRequest)(nil),         // 50: kith.v1.PurgeFilesRequest
-	(*PurgeFilesResponse)(nil),        // 51: kith.v1.PurgeFilesResponse
-	(*LocateFileRequest)(nil),         // 52: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),        // 53: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),           // 54: kith.v1.FindFileRequest
-	(*CheckAttachmentRequest)(nil),    // 55: kith.v1.CheckAttachmentRequest
-	(*CheckAttachmentResponse)(nil),   // 56: kith.v1.CheckAttachmentResponse
-	(*FindEvidenceFileRequest)(nil),   // 57: kith.v1.FindEvidenceFileRequest
-	(*ShareOwnFileRequest)(nil),       // 58: kith.v1.ShareOwnFileRequest
-	(*ShareEvidenceFileRequest)(nil),  // 59: kith.v1.ShareEvidenceFileRequest
-	(*ShareBlobRequest)(nil),          // 60: kith.v1.ShareBlobRequest
-	(*AttachEvidenceFileRequest)(nil), // 61: kith.v1.AttachEvidenceFileRequest
-	(*ShareFileResponse)(nil),         // 62: kith.v1.ShareFileResponse
-	(*ReserveFilesRequest)(nil),       // 63: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),      // 64: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),         // 65: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),        // 66: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),    // 67: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil),   // 68: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),          // 69: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),         // 70: kith.v1.CloseOnceResponse
-	(*RetainBlobRequest)(nil),         // 71: kith.v1.RetainBlobRequest
-	(*RetainBlobResponse)(nil),        // 72: kith.v1.RetainBlobResponse
-	(*ReleaseBlobRequest)(nil),        // 73: kith.v1.ReleaseBlobRequest
-	(*ReleaseBlobResponse)(nil),       // 74: kith.v1.ReleaseBlobResponse
-	(*GetBlobRequest)(nil),            // 75: kith.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),           // 76: kith.v1.GetBlobResponse
-	(*ObjectReplacement)(nil),         // 77: kith.v1.ObjectReplacement
-	(*ReplaceObjectRequest)(nil),      // 78: kith.v1.ReplaceObjectRequest
-	(*ReplacePartObjectRequest)(nil),  // 79: kith.v1.ReplacePartObjectRequest
-	(*ReplaceObjectResponse)(nil),     // 80: kith.v1.ReplaceObjectResponse
-	(*DiscardedRequest)(nil),          // 81: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),         // 82: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),      // 83: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),     // 84: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),           // 85: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),           // 86: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),              // 87: kith.v1.FileMetadata
-	(*OwnFile)(nil),                   // 88: kith.v1.OwnFile
-	(*FileSpace)(nil),                 // 89: kith.v1.FileSpace
-	(*EvidenceCharge)(nil),            // 90: kith.v1.EvidenceCharge
-	(*MessageFiles)(nil),              // 91: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),                // 92: kith.v1.OpenedOnce
-	(*FileSender)(nil),                // 93: kith.v1.FileSender
-	(*EvidenceFile)(nil),              // 94: kith.v1.EvidenceFile
-	(*IndexedBlob)(nil),               // 95: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),           // 96: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),             // 97: kith.v1.BlobIndexSize
-	(*Event)(nil),                     // 98: kith.v1.Event
+	(FileMetadata_Kind)(0),             // 0: kith.v1.FileMetadata.Kind
+	(OwnFile_State)(0),                 // 1: kith.v1.OwnFile.State
+	(*BeginFileRequest)(nil),           // 2: kith.v1.BeginFileRequest
+	(*BeginAttachmentRequest)(nil),     // 3: kith.v1.BeginAttachmentRequest
+	(*BeginFileResponse)(nil),          // 4: kith.v1.BeginFileResponse
+	(*BeginAttachmentResponse)(nil),    // 5: kith.v1.BeginAttachmentResponse
+	(*ListFilesRequest)(nil),           // 6: kith.v1.ListFilesRequest
+	(*ListFilesResponse)(nil),          // 7: kith.v1.ListFilesResponse
+	(*FileItem)(nil),                   // 8: kith.v1.FileItem
+	(*DeleteFileRequest)(nil),          // 9: kith.v1.DeleteFileRequest
+	(*DeleteFileResponse)(nil),         // 10: kith.v1.DeleteFileResponse
+	(*FilePlace)(nil),                  // 11: kith.v1.FilePlace
+	(*LinkFileRequest)(nil),            // 12: kith.v1.LinkFileRequest
+	(*LinkFileResponse)(nil),           // 13: kith.v1.LinkFileResponse
+	(*SharedFilesRequest)(nil),         // 14: kith.v1.SharedFilesRequest
+	(*SharedFilesResponse)(nil),        // 15: kith.v1.SharedFilesResponse
+	(*OpenOnceRequest)(nil),            // 16: kith.v1.OpenOnceRequest
+	(*OpenOnceResponse)(nil),           // 17: kith.v1.OpenOnceResponse
+	(*OpenableRequest)(nil),            // 18: kith.v1.OpenableRequest
+	(*OpenableResponse)(nil),           // 19: kith.v1.OpenableResponse
+	(*UploadRequest)(nil),              // 20: kith.v1.UploadRequest
+	(*UploadResponse)(nil),             // 21: kith.v1.UploadResponse
+	(*FileProgressRequest)(nil),        // 22: kith.v1.FileProgressRequest
+	(*FileProgressResponse)(nil),       // 23: kith.v1.FileProgressResponse
+	(*FinishFileRequest)(nil),          // 24: kith.v1.FinishFileRequest
+	(*FinishFileResponse)(nil),         // 25: kith.v1.FinishFileResponse
+	(*UnscannedRequest)(nil),           // 26: kith.v1.UnscannedRequest
+	(*UnscannedResponse)(nil),          // 27: kith.v1.UnscannedResponse
+	(*RecordScanRequest)(nil),          // 28: kith.v1.RecordScanRequest
+	(*RecordScanResponse)(nil),         // 29: kith.v1.RecordScanResponse
+	(*RescanFileRequest)(nil),          // 30: kith.v1.RescanFileRequest
+	(*RescanFileResponse)(nil),         // 31: kith.v1.RescanFileResponse
+	(*DescribeFilesRequest)(nil),       // 32: kith.v1.DescribeFilesRequest
+	(*DescribeAppFilesRequest)(nil),    // 33: kith.v1.DescribeAppFilesRequest
+	(*DescribeFilesResponse)(nil),      // 34: kith.v1.DescribeFilesResponse
+	(*UseFileRequest)(nil),             // 35: kith.v1.UseFileRequest
+	(*UseFileResponse)(nil),            // 36: kith.v1.UseFileResponse
+	(*AnnounceDeletedFileRequest)(nil), // 37: kith.v1.AnnounceDeletedFileRequest
+	(*ScrubFileRequest)(nil),           // 38: kith.v1.ScrubFileRequest
+	(*ScrubFileResponse)(nil),          // 39: kith.v1.ScrubFileResponse
+	(*KeepOrphanRequest)(nil),          // 40: kith.v1.KeepOrphanRequest
+	(*UseOrphanRequest)(nil),           // 41: kith.v1.UseOrphanRequest
+	(*ExpireOrphanRequest)(nil),        // 42: kith.v1.ExpireOrphanRequest
+	(*ReviewOrphansRequest)(nil),       // 43: kith.v1.ReviewOrphansRequest
+	(*ShareOrphanRequest)(nil),         // 44: kith.v1.ShareOrphanRequest
+	(*OrphanResponse)(nil),             // 45: kith.v1.OrphanResponse
+	(*FindOrphanRequest)(nil),          // 46: kith.v1.FindOrphanRequest
+	(*FindOrphanResponse)(nil),         // 47: kith.v1.FindOrphanResponse
+	(*FileCopiedRequest)(nil),          // 48: kith.v1.FileCopiedRequest
+	(*FileCopiedResponse)(nil),         // 49: kith.v1.FileCopiedResponse
+	(*ExpireFileRequest)(nil),          // 50: kith.v1.ExpireFileRequest
+	(*ExpireFileResponse)(nil),         // 51: kith.v1.ExpireFileResponse
+	(*ReviewFilesRequest)(nil),         // 52: kith.v1.ReviewFilesRequest
+	(*ReviewFilesResponse)(nil),        // 53: kith.v1.ReviewFilesResponse
+	(*FileUsageRequest)(nil),           // 54: kith.v1.FileUsageRequest
+	(*FileUsageResponse)(nil),          // 55: kith.v1.FileUsageResponse
+	(*ChargeEvidenceRequest)(nil),      // 56: kith.v1.ChargeEvidenceRequest
+	(*PurgeEvidenceRequest)(nil),       // 57: kith.v1.PurgeEvidenceRequest
+	(*ChargeFileOwnerRequest)(nil),     // 58: kith.v1.ChargeFileOwnerRequest
+	(*ChargeFileTenantRequest)(nil),    // 59: kith.v1.ChargeFileTenantRequest
+	(*ChargeFilesResponse)(nil),        // 60: kith.v1.ChargeFilesResponse
+	(*PurgeFilesRequest)(nil),          // 61: kith.v1.PurgeFilesRequest
+	(*PurgeFilesResponse)(nil),         // 62: kith.v1.PurgeFilesResponse
+	(*LocateFileRequest)(nil),          // 63: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),         // 64: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),            // 65: kith.v1.FindFileRequest
+	(*CheckAttachmentRequest)(nil),     // 66: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil),    // 67: kith.v1.CheckAttachmentResponse
+	(*FindEvidenceFileRequest)(nil),    // 68: kith.v1.FindEvidenceFileRequest
+	(*ShareOwnFileRequest)(nil),        // 69: kith.v1.ShareOwnFileRequest
+	(*ShareEvidenceFileRequest)(nil),   // 70: kith.v1.ShareEvidenceFileRequest
+	(*ShareBlobRequest)(nil),           // 71: kith.v1.ShareBlobRequest
+	(*AttachEvidenceFileRequest)(nil),  // 72: kith.v1.AttachEvidenceFileRequest
+	(*ShareFileResponse)(nil),          // 73: kith.v1.ShareFileResponse
+	(*ReserveFilesRequest)(nil),        // 74: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),       // 75: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),          // 76: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),         // 77: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),     // 78: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil),    // 79: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),           // 80: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),          // 81: kith.v1.CloseOnceResponse
+	(*RetainBlobRequest)(nil),          // 82: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),         // 83: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),         // 84: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),        // 85: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),             // 86: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),            // 87: kith.v1.GetBlobResponse
+	(*ObjectReplacement)(nil),          // 88: kith.v1.ObjectReplacement
+	(*ReplaceObjectRequest)(nil),       // 89: kith.v1.ReplaceObjectRequest
+	(*ReplacePartObjectRequest)(nil),   // 90: kith.v1.ReplacePartObjectRequest
+	(*ReplaceObjectResponse)(nil),      // 91: kith.v1.ReplaceObjectResponse
+	(*DiscardedRequest)(nil),           // 92: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),          // 93: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),       // 94: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),      // 95: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),            // 96: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),            // 97: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),               // 98: kith.v1.FileMetadata
+	(*OwnFile)(nil),                    // 99: kith.v1.OwnFile
+	(*OrphanedFile)(nil),               // 100: kith.v1.OrphanedFile
+	(*FileSpace)(nil),                  // 101: kith.v1.FileSpace
+	(*EvidenceCharge)(nil),             // 102: kith.v1.EvidenceCharge
+	(*MessageFiles)(nil),               // 103: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                 // 104: kith.v1.OpenedOnce
+	(*FileSender)(nil),                 // 105: kith.v1.FileSender
+	(*EvidenceFile)(nil),               // 106: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),                // 107: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),            // 108: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),              // 109: kith.v1.BlobIndexSize
+	(*Event)(nil),                      // 110: kith.v1.Event
 }
 var file_actors_feature_messaging_files_files_proto_depIdxs = []int32{
-	8,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
-	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
-	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
-	11, // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	98, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	88, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	87, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	8,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	88, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
-	11, // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	87, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	87, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
-	87, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	77, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
-	77, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
-	0,  // 15: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
-	1,  // 16: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	87, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	87, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
-	2,  // 19: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
-	3,  // 20: kith.v1.Files.BeginAttachment:input_type -> kith.v1.BeginAttachmentRequest
-	6,  // 21: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
-	9,  // 22: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
-	12, // 23: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
-	14, // 24: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
-	16, // 25: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
-	18, // 26: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
-	20, // 27: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
-	22, // 28: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
-	24, // 29: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
-	26, // 30: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
-	28, // 31: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
-	30, // 32: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
-	32, // 33: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
-	33, // 34: kith.v1.Files.DescribeForApp:input_type -> kith.v1.DescribeAppFilesRequest
-	35, // 35: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	37, // 36: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
-	39, // 37: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
-	41, // 38: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	43, // 39: kith.v1.Files.Usage:input_type -> kith.v1.FileUsageRequest
-	47, // 40: kith.v1.Files.ChargeOwner:input_type -> kith.v1.ChargeFileOwnerRequest
-	48, // 41: kith.v1.Files.ChargeTenant:input_type -> kith.v1.ChargeFileTenantRequest
-	50, // 42: kith.v1.Files.Purge:input_type -> kith.v1.PurgeFilesRequest
-	52, // 43: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	54, // 44: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	55, // 45: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	57, // 46: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
-	58, // 47: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
-	59, // 48: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
-	60, // 49: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
-	61, // 50: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
-	45, // 51: kith.v1.Files.ChargeEvidence:input_type -> kith.v1.ChargeEvidenceRequest
-	46, // 52: kith.v1.Files.PurgeEvidence:input_type -> kith.v1.PurgeEvidenceRequest
-	63, // 53: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	65, // 54: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	67, // 55: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	69, // 56: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	71, // 57: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	73, // 58: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	75, // 59: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	78, // 60: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
-	79, // 61: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
-	81, // 62: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	83, // 63: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
-	4,  // 64: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 65: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
-	7,  // 66: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	10, // 67: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	13, // 68: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	15, // 69: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	17, // 70: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	19, // 71: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	21, // 72: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	23, // 73: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	25, // 74: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	27, // 75: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	29, // 76: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	31, // 77: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	34, // 78: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	34, // 79: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
-	36, // 80: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	38, // 81: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	40, // 82: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	42, // 83: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	44, // 84: kith.v1.Files.Usage:output_type -> kith.v1.FileUsageResponse
-	49, // 85: kith.v1.Files.ChargeOwner:output_type -> kith.v1.ChargeFilesResponse
-	49, // 86: kith.v1.Files.ChargeTenant:output_type -> kith.v1.ChargeFilesResponse
-	51, // 87: kith.v1.Files.Purge:output_type -> kith.v1.PurgeFilesResponse
-	53, // 88: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	53, // 89: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	56, // 90: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	53, // 91: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
-	62, // 92: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
-	62, // 93: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
-	62, // 94: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
-	62, // 95: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
-	49, // 96: kith.v1.Files.ChargeEvidence:output_type -> kith.v1.ChargeFilesResponse
-	51, // 97: kith.v1.Files.PurgeEvidence:output_type -> kith.v1.PurgeFilesResponse
-	64, // 98: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	66, // 99: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	68, // 100: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	70, // 101: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	72, // 102: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	74, // 103: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	76, // 104: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	80, // 105: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
-	80, // 106: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
-	82, // 107: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	84, // 108: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
-	64, // [64:109] is the sub-list for method output_type
-	19, // [19:64] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	8,   // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
+	1,   // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
+	0,   // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
+	11,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
+	110, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	99,  // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	98,  // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	8,   // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
+	99,  // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	100, // 9: kith.v1.KeepOrphanRequest.file:type_name -> kith.v1.OrphanedFile
+	100, // 10: kith.v1.FindOrphanResponse.file:type_name -> kith.v1.OrphanedFile
+	11,  // 11: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
+	98,  // 12: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	98,  // 13: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	98,  // 14: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	88,  // 15: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	88,  // 16: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	0,   // 17: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
+	1,   // 18: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
+	98,  // 19: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	98,  // 20: kith.v1.OrphanedFile.metadata:type_name -> kith.v1.FileMetadata
+	98,  // 21: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	2,   // 22: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
+	3,   // 23: kith.v1.Files.BeginAttachment:input_type -> kith.v1.BeginAttachmentRequest
+	6,   // 24: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
+	9,   // 25: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
+	12,  // 26: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
+	14,  // 27: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
+	16,  // 28: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
+	18,  // 29: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
+	20,  // 30: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
+	22,  // 31: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
+	24,  // 32: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
+	26,  // 33: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
+	28,  // 34: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
+	30,  // 35: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
+	32,  // 36: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
+	33,  // 37: kith.v1.Files.DescribeForApp:input_type -> kith.v1.DescribeAppFilesRequest
+	35,  // 38: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
+	37,  // 39: kith.v1.Files.AnnounceDeleted:input_type -> kith.v1.AnnounceDeletedFileRequest
+	38,  // 40: kith.v1.Files.Scrub:input_type -> kith.v1.ScrubFileRequest
+	40,  // 41: kith.v1.Files.KeepOrphan:input_type -> kith.v1.KeepOrphanRequest
+	41,  // 42: kith.v1.Files.UseOrphan:input_type -> kith.v1.UseOrphanRequest
+	42,  // 43: kith.v1.Files.ExpireOrphan:input_type -> kith.v1.ExpireOrphanRequest
+	43,  // 44: kith.v1.Files.ReviewOrphans:input_type -> kith.v1.ReviewOrphansRequest
+	44,  // 45: kith.v1.Files.ShareOrphan:input_type -> kith.v1.ShareOrphanRequest
+	46,  // 46: kith.v1.Files.FindOrphan:input_type -> kith.v1.FindOrphanRequest
+	48,  // 47: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
+	50,  // 48: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
+	52,  // 49: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	54,  // 50: kith.v1.Files.Usage:input_type -> kith.v1.FileUsageRequest
+	58,  // 51: kith.v1.Files.ChargeOwner:input_type -> kith.v1.ChargeFileOwnerRequest
+	59,  // 52: kith.v1.Files.ChargeTenant:input_type -> kith.v1.ChargeFileTenantRequest
+	61,  // 53: kith.v1.Files.Purge:input_type -> kith.v1.PurgeFilesRequest
+	63,  // 54: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	65,  // 55: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	66,  // 56: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	68,  // 57: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	69,  // 58: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	70,  // 59: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	71,  // 60: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	72,  // 61: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	56,  // 62: kith.v1.Files.ChargeEvidence:input_type -> kith.v1.ChargeEvidenceRequest
+	57,  // 63: kith.v1.Files.PurgeEvidence:input_type -> kith.v1.PurgeEvidenceRequest
+	74,  // 64: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	76,  // 65: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	78,  // 66: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	80,  // 67: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	82,  // 68: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	84,  // 69: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	86,  // 70: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	89,  // 71: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
+	90,  // 72: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
+	92,  // 73: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	94,  // 74: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	4,   // 75: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,   // 76: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
+	7,   // 77: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	10,  // 78: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	13,  // 79: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	15,  // 80: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	17,  // 81: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	19,  // 82: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	21,  // 83: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	23,  // 84: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	25,  // 85: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	27,  // 86: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	29,  // 87: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	31,  // 88: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	34,  // 89: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	34,  // 90: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
+	36,  // 91: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	39,  // 92: kith.v1.Files.AnnounceDeleted:output_type -> kith.v1.ScrubFileResponse
+	39,  // 93: kith.v1.Files.Scrub:output_type -> kith.v1.ScrubFileResponse
+	45,  // 94: kith.v1.Files.KeepOrphan:output_type -> kith.v1.OrphanResponse
+	45,  // 95: kith.v1.Files.UseOrphan:output_type -> kith.v1.OrphanResponse
+	45,  // 96: kith.v1.Files.ExpireOrphan:output_type -> kith.v1.OrphanResponse
+	45,  // 97: kith.v1.Files.ReviewOrphans:output_type -> kith.v1.OrphanResponse
+	45,  // 98: kith.v1.Files.ShareOrphan:output_type -> kith.v1.OrphanResponse
+	47,  // 99: kith.v1.Files.FindOrphan:output_type -> kith.v1.FindOrphanResponse
+	49,  // 100: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	51,  // 101: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	53,  // 102: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	55,  // 103: kith.v1.Files.Usage:output_type -> kith.v1.FileUsageResponse
+	60,  // 104: kith.v1.Files.ChargeOwner:output_type -> kith.v1.ChargeFilesResponse
+	60,  // 105: kith.v1.Files.ChargeTenant:output_type -> kith.v1.ChargeFilesResponse
+	62,  // 106: kith.v1.Files.Purge:output_type -> kith.v1.PurgeFilesResponse
+	64,  // 107: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	64,  // 108: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	67,  // 109: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	64,  // 110: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	73,  // 111: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	73,  // 112: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	73,  // 113: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	73,  // 114: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	60,  // 115: kith.v1.Files.ChargeEvidence:output_type -> kith.v1.ChargeFilesResponse
+	62,  // 116: kith.v1.Files.PurgeEvidence:output_type -> kith.v1.PurgeFilesResponse
+	75,  // 117: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	77,  // 118: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	79,  // 119: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	81,  // 120: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	83,  // 121: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	85,  // 122: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	87,  // 123: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	91,  // 124: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
+	91,  // 125: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
+	93,  // 126: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	95,  // 127: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	75,  // [75:128] is the sub-list for method output_type
+	22,  // [22:75] is the sub-list for method input_type
+	22,  // [22:22] is the sub-list for extension type_name
+	22,  // [22:22] is the sub-list for extension extendee
+	0,   // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messaging_files_files_proto_init() }
@@ -5910,7 +6614,7 @@ func file_actors_feature_messaging_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_files_files_proto_rawDesc), len(file_actors_feature_messaging_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   96,
+			NumMessages:   108,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -303,6 +303,104 @@ func (m *UseFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *UseFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *UseFileResponse) CloneVT() *UseFileResponse  { return ProtoClone(m).(*UseFileResponse) }
 
+func (m *AnnounceDeletedFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AnnounceDeletedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AnnounceDeletedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AnnounceDeletedFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AnnounceDeletedFileRequest) CloneVT() *AnnounceDeletedFileRequest {
+	return ProtoClone(m).(*AnnounceDeletedFileRequest)
+}
+
+func (m *ScrubFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ScrubFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScrubFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ScrubFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScrubFileRequest) CloneVT() *ScrubFileRequest { return ProtoClone(m).(*ScrubFileRequest) }
+
+func (m *ScrubFileResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ScrubFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScrubFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ScrubFileResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ScrubFileResponse) CloneVT() *ScrubFileResponse { return ProtoClone(m).(*ScrubFileResponse) }
+
+func (m *KeepOrphanRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *KeepOrphanRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *KeepOrphanRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *KeepOrphanRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *KeepOrphanRequest) CloneVT() *KeepOrphanRequest { return ProtoClone(m).(*KeepOrphanRequest) }
+
+func (m *UseOrphanRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UseOrphanRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UseOrphanRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *UseOrphanRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UseOrphanRequest) CloneVT() *UseOrphanRequest { return ProtoClone(m).(*UseOrphanRequest) }
+
+func (m *ExpireOrphanRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireOrphanRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireOrphanRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireOrphanRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireOrphanRequest) CloneVT() *ExpireOrphanRequest {
+	return ProtoClone(m).(*ExpireOrphanRequest)
+}
+
+func (m *ReviewOrphansRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewOrphansRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewOrphansRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReviewOrphansRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewOrphansRequest) CloneVT() *ReviewOrphansRequest {
+	return ProtoClone(m).(*ReviewOrphansRequest)
+}
+
+func (m *ShareOrphanRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ShareOrphanRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShareOrphanRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShareOrphanRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ShareOrphanRequest) CloneVT() *ShareOrphanRequest {
+	return ProtoClone(m).(*ShareOrphanRequest)
+}
+
+func (m *OrphanResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *OrphanResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OrphanResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *OrphanResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *OrphanResponse) CloneVT() *OrphanResponse   { return ProtoClone(m).(*OrphanResponse) }
+
+func (m *FindOrphanRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FindOrphanRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindOrphanRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindOrphanRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *FindOrphanRequest) CloneVT() *FindOrphanRequest { return ProtoClone(m).(*FindOrphanRequest) }
+
+func (m *FindOrphanResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FindOrphanResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindOrphanResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindOrphanResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindOrphanResponse) CloneVT() *FindOrphanResponse {
+	return ProtoClone(m).(*FindOrphanResponse)
+}
+
 func (m *FileCopiedRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *FileCopiedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *FileCopiedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -774,6 +872,12 @@ func (m *OwnFile) MarshalVT() ([]byte, error)                   { return ProtoMa
 func (m *OwnFile) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *OwnFile) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *OwnFile) CloneVT() *OwnFile                            { return ProtoClone(m).(*OwnFile) }
+
+func (m *OrphanedFile) SizeVT() int                                  { return ProtoSize(m) }
+func (m *OrphanedFile) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *OrphanedFile) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *OrphanedFile) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *OrphanedFile) CloneVT() *OrphanedFile                       { return ProtoClone(m).(*OrphanedFile) }
 
 func (m *FileSpace) SizeVT() int                                  { return ProtoSize(m) }
 func (m *FileSpace) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

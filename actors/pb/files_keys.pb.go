@@ -22,6 +22,25 @@ func (OwnFileKey) TakeFrom(b Key) (k OwnFileKey, rest Key) {
 	return k, b
 }
 
+// OrphanedFileKey is the key of a row of OrphanedFile.
+type OrphanedFileKey struct {
+	Ref string
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (OrphanedFileKey) Row() *OrphanedFile { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k OrphanedFileKey) AppendTo(b Key) Key {
+	return b.Str(k.Ref)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (OrphanedFileKey) TakeFrom(b Key) (k OrphanedFileKey, rest Key) {
+	k.Ref, b = b.TakeStr()
+	return k, b
+}
+
 // EvidenceChargeKey is the key of a row of EvidenceCharge.
 type EvidenceChargeKey struct {
 	Ref string

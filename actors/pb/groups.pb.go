@@ -4094,6 +4094,7 @@ func (*EvictResponse) Descriptor() ([]byte, []int) {
 
 type DisbandRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Abandoned     bool                   `protobuf:"varint,1,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4126,6 +4127,13 @@ func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
 func (*DisbandRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{72}
+}
+
+func (x *DisbandRequest) GetAbandoned() bool {
+	if x != nil {
+		return x.Abandoned
+	}
+	return false
 }
 
 type DisbandResponse struct {
@@ -4631,7 +4639,10 @@ func (*GroupPhotoChanged) Descriptor() ([]byte, []int) {
 
 // GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
 type GroupDissolved struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if nobody deleted the conversation, but its owner has gone and no member could take over. Former members can then
+	// still read their history.
+	Abandoned     bool `protobuf:"varint,1,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4664,6 +4675,13 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
 	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *GroupDissolved) GetAbandoned() bool {
+	if x != nil {
+		return x.Abandoned
+	}
+	return false
 }
 
 // MembersJoined is sent instead of MemberJoined when several users are added at once.
@@ -5437,8 +5455,9 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\fEvictRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x1a\n" +
 	"\bexpelled\x18\x02 \x01(\bR\bexpelled\"\x0f\n" +
-	"\rEvictResponse\"\x10\n" +
-	"\x0eDisbandRequest\"\x11\n" +
+	"\rEvictResponse\".\n" +
+	"\x0eDisbandRequest\x12\x1c\n" +
+	"\tabandoned\x18\x01 \x01(\bR\tabandoned\"\x11\n" +
 	"\x0fDisbandResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
@@ -5467,8 +5486,9 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	" \x01(\v2\x14.kith.v1.ChatDetailsR\adetails\x12\x1f\n" +
 	"\vmax_members\x18\v \x01(\rR\n" +
 	"maxMembers:\f\x92\xb5\x18\b\b5\x10\x02\x18\x01 \x01\" \n" +
-	"\x11GroupPhotoChanged:\v\x92\xb5\x18\a\b\x80\a\x10\x02\x18\x01\"\x1e\n" +
-	"\x0eGroupDissolved:\f\x92\xb5\x18\b\b6\x10\x02\x18\x01 \x01\"8\n" +
+	"\x11GroupPhotoChanged:\v\x92\xb5\x18\a\b\x80\a\x10\x02\x18\x01\"<\n" +
+	"\x0eGroupDissolved\x12\x1c\n" +
+	"\tabandoned\x18\x01 \x01(\bR\tabandoned:\f\x92\xb5\x18\b\b6\x10\x02\x18\x01 \x01\"8\n" +
 	"\rMembersJoined\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds:\f\x92\xb5\x18\b\b7\x10\x02\x18\x01 \x01\"U\n" +
 	"\x12InvitationReceived\x123\n" +

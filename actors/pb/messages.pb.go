@@ -141,7 +141,7 @@ func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallRecord_Outcome.Descriptor instead.
 func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -236,7 +236,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69, 0}
 }
 
 type ExportMessagesRequest struct {
@@ -1596,6 +1596,7 @@ type EraseCopiesPageRequest struct {
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // The erased author's member number.
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // seq and user form the last key of the previous batch.
 	User          uint64                 `protobuf:"varint,3,opt,name=user,proto3" json:"user,omitempty"`
+	IsBot         bool                   `protobuf:"varint,4,opt,name=is_bot,json=isBot,proto3" json:"is_bot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1649,6 +1650,13 @@ func (x *EraseCopiesPageRequest) GetUser() uint64 {
 		return x.User
 	}
 	return 0
+}
+
+func (x *EraseCopiesPageRequest) GetIsBot() bool {
+	if x != nil {
+		return x.IsBot
+	}
+	return false
 }
 
 type EraseCopiesPageResponse struct {
@@ -1820,6 +1828,9 @@ type RevokeRequest struct {
 	// Sanctions.List.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	EnforceWindow bool   `protobuf:"varint,5,opt,name=enforce_window,json=enforceWindow,proto3" json:"enforce_window,omitempty"` // Applies the author's time limit to a server key that acts as the tenant.
+	// Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
+	// DELETE_MESSAGES right.
+	WithReplies   bool `protobuf:"varint,6,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1885,6 +1896,13 @@ func (x *RevokeRequest) GetReason() string {
 func (x *RevokeRequest) GetEnforceWindow() bool {
 	if x != nil {
 		return x.EnforceWindow
+	}
+	return false
+}
+
+func (x *RevokeRequest) GetWithReplies() bool {
+	if x != nil {
+		return x.WithReplies
 	}
 	return false
 }
@@ -2356,6 +2374,174 @@ func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
+type EraseUnreadableRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`      // A user number.
+	Readable      []*Interval            `protobuf:"bytes,2,rep,name=readable,proto3" json:"readable,omitempty"` // What the members up to `after` can read.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseUnreadableRequest) Reset() {
+	*x = EraseUnreadableRequest{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseUnreadableRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseUnreadableRequest) ProtoMessage() {}
+
+func (x *EraseUnreadableRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseUnreadableRequest.ProtoReflect.Descriptor instead.
+func (*EraseUnreadableRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *EraseUnreadableRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *EraseUnreadableRequest) GetReadable() []*Interval {
+	if x != nil {
+		return x.Readable
+	}
+	return nil
+}
+
+type EraseUnreadableResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseUnreadableResponse) Reset() {
+	*x = EraseUnreadableResponse{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseUnreadableResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseUnreadableResponse) ProtoMessage() {}
+
+func (x *EraseUnreadableResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseUnreadableResponse.ProtoReflect.Descriptor instead.
+func (*EraseUnreadableResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
+}
+
+type PurgePageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ranges        []*Interval            `protobuf:"bytes,1,rep,name=ranges,proto3" json:"ranges,omitempty"` // In ascending order. None is open-ended.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgePageRequest) Reset() {
+	*x = PurgePageRequest{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgePageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgePageRequest) ProtoMessage() {}
+
+func (x *PurgePageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgePageRequest.ProtoReflect.Descriptor instead.
+func (*PurgePageRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *PurgePageRequest) GetRanges() []*Interval {
+	if x != nil {
+		return x.Ranges
+	}
+	return nil
+}
+
+type PurgePageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgePageResponse) Reset() {
+	*x = PurgePageResponse{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgePageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgePageResponse) ProtoMessage() {}
+
+func (x *PurgePageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgePageResponse.ProtoReflect.Descriptor instead.
+func (*PurgePageResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
+}
+
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
 type HistoryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -2377,7 +2563,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2575,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2588,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2521,7 +2707,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2533,7 +2719,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2546,7 +2732,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2611,7 +2797,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2623,7 +2809,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2636,7 +2822,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2940,7 +3126,7 @@ type CallRecord struct {
 
 func (x *CallRecord) Reset() {
 	*x = CallRecord{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +3138,7 @@ func (x *CallRecord) String() string {
 func (*CallRecord) ProtoMessage() {}
 
 func (x *CallRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3151,7 @@ func (x *CallRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRecord.ProtoReflect.Descriptor instead.
 func (*CallRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CallRecord) GetCallId() uint64 {
@@ -3020,7 +3206,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3032,7 +3218,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3045,7 +3231,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -3164,7 +3350,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3362,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3375,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -3219,7 +3405,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3231,7 +3417,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3244,7 +3430,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -3284,7 +3470,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3482,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3495,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -3353,7 +3539,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3551,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3564,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Text) GetText() string {
@@ -3419,7 +3605,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3431,7 +3617,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3444,7 +3630,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TextEntity) GetType() string {
@@ -3488,7 +3674,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3500,7 +3686,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3513,7 +3699,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Media) GetRef() string {
@@ -3553,7 +3739,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3565,7 +3751,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3578,7 +3764,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3650,7 +3836,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3662,7 +3848,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3675,7 +3861,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3729,7 +3915,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3741,7 +3927,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3754,7 +3940,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -3825,7 +4011,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3837,7 +4023,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3850,7 +4036,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3888,7 +4074,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3900,7 +4086,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +4099,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Post) GetText() *Text {
@@ -3949,7 +4135,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3961,7 +4147,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3974,7 +4160,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -4004,7 +4190,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4202,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4215,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *File) GetMedia() *Media {
@@ -4079,7 +4265,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4091,7 +4277,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4104,7 +4290,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -4141,7 +4327,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4339,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4352,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -4206,7 +4392,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4218,7 +4404,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4231,7 +4417,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Link) GetUrl() string {
@@ -4295,7 +4481,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4307,7 +4493,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4320,7 +4506,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -4363,7 +4549,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4375,7 +4561,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4388,7 +4574,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -4410,7 +4596,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4608,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4621,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Contact) GetName() string {
@@ -4473,7 +4659,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4485,7 +4671,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4498,7 +4684,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Custom) GetType() string {
@@ -4537,7 +4723,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4549,7 +4735,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4562,7 +4748,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4619,7 +4805,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4631,7 +4817,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4644,7 +4830,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -4780,7 +4966,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4792,7 +4978,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4805,7 +4991,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Imported) GetAuthorName() string {
@@ -4852,7 +5038,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +5050,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +5063,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Generated) GetProvider() string {
@@ -4940,7 +5126,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4952,7 +5138,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4965,7 +5151,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -4985,7 +5171,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4997,7 +5183,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5010,7 +5196,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -5038,7 +5224,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5050,7 +5236,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5063,7 +5249,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -5092,7 +5278,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5104,7 +5290,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5117,7 +5303,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -5147,7 +5333,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5159,7 +5345,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5172,7 +5358,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -5193,14 +5379,15 @@ func (x *MessageEdited) GetMessage() *MessageSent {
 // delete their local copy.
 type MessageRevoked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`                                    // Seq of the message.
+	WithReplies   bool                   `protobuf:"varint,2,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"` // Whether its thread, comments and album items were deleted too. It may have been revoked before.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5212,7 +5399,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5225,7 +5412,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -5233,6 +5420,13 @@ func (x *MessageRevoked) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MessageRevoked) GetWithReplies() bool {
+	if x != nil {
+		return x.WithReplies
+	}
+	return false
 }
 
 // MessagesExpired is sent to a conversation's members when messages expire or the history is cleared.
@@ -5249,7 +5443,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5261,7 +5455,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5274,7 +5468,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -5311,7 +5505,7 @@ type ExportMessagesResponse_Item struct {
 
 func (x *ExportMessagesResponse_Item) Reset() {
 	*x = ExportMessagesResponse_Item{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5517,7 @@ func (x *ExportMessagesResponse_Item) String() string {
 func (*ExportMessagesResponse_Item) ProtoMessage() {}
 
 func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5387,7 +5581,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5399,7 +5593,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5412,7 +5606,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -5460,7 +5654,7 @@ var File_actors_feature_messaging_messages_messages_proto protoreflect.FileDescr
 
 const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"0actors/feature/messaging/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
+	"0actors/feature/messaging/messages/messages.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
 	"\x15ExportMessagesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
@@ -5567,11 +5761,12 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x17RevokeCopiesPageRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1a\n" +
-	"\x18RevokeCopiesPageResponse\"V\n" +
+	"\x18RevokeCopiesPageResponse\"m\n" +
 	"\x16EraseCopiesPageRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\x04R\x04user\"\x19\n" +
+	"\x04user\x18\x03 \x01(\x04R\x04user\x12\x15\n" +
+	"\x06is_bot\x18\x04 \x01(\bR\x05isBot\"\x19\n" +
 	"\x17EraseCopiesPageResponse\"\xcd\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -5581,14 +5776,15 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x122\n" +
 	"\x06markup\x18\x05 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\" \n" +
 	"\fEditResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xae\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xd1\x01\n" +
 	"\rRevokeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1c\n" +
 	"\x06reason\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\x12%\n" +
-	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\"\"\n" +
+	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\x12!\n" +
+	"\fwith_replies\x18\x06 \x01(\bR\vwithReplies\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
 	"\x14MessageLimitsRequest\"\x8f\x02\n" +
@@ -5618,7 +5814,14 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x17EraseClearedPageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1a\n" +
-	"\x18EraseClearedPageResponse\"\xdf\x01\n" +
+	"\x18EraseClearedPageResponse\"]\n" +
+	"\x16EraseUnreadableRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12-\n" +
+	"\breadable\x18\x02 \x03(\v2\x11.kith.v1.IntervalR\breadable\"\x19\n" +
+	"\x17EraseUnreadableResponse\"=\n" +
+	"\x10PurgePageRequest\x12)\n" +
+	"\x06ranges\x18\x01 \x03(\v2\x11.kith.v1.IntervalR\x06ranges\"\x13\n" +
+	"\x11PurgePageResponse\"\xdf\x01\n" +
 	"\x0eHistoryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x18\n" +
 	"\x06before\x18\x02 \x01(\x04H\x00R\x06before\x12\x16\n" +
@@ -5879,20 +6082,23 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:V\x9a\xb5\x18R\b\x1f\x1aHto prevent forwarding of messages that their author can no longer delete0\x03@\x01X\x01\"h\n" +
 	"\rMessageEdited\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x127\n" +
-	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\f\x92\xb5\x18\b\b\x11\x10\x02\x18\x01 \x01\"0\n" +
+	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\f\x92\xb5\x18\b\b\x11\x10\x02\x18\x01 \x01\"S\n" +
 	"\x0eMessageRevoked\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\f\x92\xb5\x18\b\b\x12\x10\x02\x18\x01 \x01\"r\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
+	"\fwith_replies\x18\x02 \x01(\bR\vwithReplies:\f\x92\xb5\x18\b\b\x12\x10\x02\x18\x01 \x01\"r\n" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +
-	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xfd\f\n" +
+	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xb3\x0e\n" +
 	"\bMessages\x12S\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\x12Q\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12X\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
 	"\fClearHistory\x12\x1c.kith.v1.ClearHistoryRequest\x1a\x1d.kith.v1.ClearHistoryResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12e\n" +
-	"\x10EraseClearedPage\x12 .kith.v1.EraseClearedPageRequest\x1a!.kith.v1.EraseClearedPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12d\n" +
+	"\x10EraseClearedPage\x12 .kith.v1.EraseClearedPageRequest\x1a!.kith.v1.EraseClearedPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
+	"\x0fEraseUnreadable\x12\x1f.kith.v1.EraseUnreadableRequest\x1a .kith.v1.EraseUnreadableResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
+	"\tPurgePage\x12\x19.kith.v1.PurgePageRequest\x1a\x1a.kith.v1.PurgePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12d\n" +
 	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"&\x8a\xb5\x18\"\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x98\x02\x02\x12q\n" +
 	"\x0eReadForForward\x12\x1e.kith.v1.ReadForForwardRequest\x1a\x1f.kith.v1.ReadForForwardResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
 	"\vIsProtected\x12\x1b.kith.v1.IsProtectedRequest\x1a\x1c.kith.v1.IsProtectedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
@@ -5918,7 +6124,7 @@ func file_actors_feature_messaging_messages_messages_proto_rawDescGZIP() []byte 
 }
 
 var file_actors_feature_messaging_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                   // 0: kith.v1.Readers.Kind
 	(CallRecord_Outcome)(0),             // 1: kith.v1.CallRecord.Outcome
@@ -5960,156 +6166,167 @@ var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(*ClearHistoryResponse)(nil),        // 37: kith.v1.ClearHistoryResponse
 	(*EraseClearedPageRequest)(nil),     // 38: kith.v1.EraseClearedPageRequest
 	(*EraseClearedPageResponse)(nil),    // 39: kith.v1.EraseClearedPageResponse
-	(*HistoryRequest)(nil),              // 40: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),             // 41: kith.v1.HistoryResponse
-	(*Content)(nil),                     // 42: kith.v1.Content
-	(*CallRecord)(nil),                  // 43: kith.v1.CallRecord
-	(*Invoice)(nil),                     // 44: kith.v1.Invoice
-	(*LabeledPrice)(nil),                // 45: kith.v1.LabeledPrice
-	(*PaymentReceipt)(nil),              // 46: kith.v1.PaymentReceipt
-	(*Encrypted)(nil),                   // 47: kith.v1.Encrypted
-	(*Text)(nil),                        // 48: kith.v1.Text
-	(*TextEntity)(nil),                  // 49: kith.v1.TextEntity
-	(*Media)(nil),                       // 50: kith.v1.Media
-	(*Image)(nil),                       // 51: kith.v1.Image
-	(*Voice)(nil),                       // 52: kith.v1.Voice
-	(*Video)(nil),                       // 53: kith.v1.Video
-	(*Album)(nil),                       // 54: kith.v1.Album
-	(*Post)(nil),                        // 55: kith.v1.Post
-	(*SharedPost)(nil),                  // 56: kith.v1.SharedPost
-	(*File)(nil),                        // 57: kith.v1.File
-	(*AudioTags)(nil),                   // 58: kith.v1.AudioTags
-	(*Sticker)(nil),                     // 59: kith.v1.Sticker
-	(*Link)(nil),                        // 60: kith.v1.Link
-	(*Location)(nil),                    // 61: kith.v1.Location
-	(*LiveLocation)(nil),                // 62: kith.v1.LiveLocation
-	(*Contact)(nil),                     // 63: kith.v1.Contact
-	(*Custom)(nil),                      // 64: kith.v1.Custom
-	(*Forwarded)(nil),                   // 65: kith.v1.Forwarded
-	(*MessageSent)(nil),                 // 66: kith.v1.MessageSent
-	(*Imported)(nil),                    // 67: kith.v1.Imported
-	(*Generated)(nil),                   // 68: kith.v1.Generated
-	(*ForwardedCopies)(nil),             // 69: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),               // 70: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),               // 71: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),             // 72: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),               // 73: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),              // 74: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),             // 75: kith.v1.MessagesExpired
-	(*ExportMessagesResponse_Item)(nil), // 76: kith.v1.ExportMessagesResponse.Item
-	(*Album_Item)(nil),                  // 77: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),                 // 78: kith.v1.ReplyMarkup
-	(*Event)(nil),                       // 79: kith.v1.Event
+	(*EraseUnreadableRequest)(nil),      // 40: kith.v1.EraseUnreadableRequest
+	(*EraseUnreadableResponse)(nil),     // 41: kith.v1.EraseUnreadableResponse
+	(*PurgePageRequest)(nil),            // 42: kith.v1.PurgePageRequest
+	(*PurgePageResponse)(nil),           // 43: kith.v1.PurgePageResponse
+	(*HistoryRequest)(nil),              // 44: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),             // 45: kith.v1.HistoryResponse
+	(*Content)(nil),                     // 46: kith.v1.Content
+	(*CallRecord)(nil),                  // 47: kith.v1.CallRecord
+	(*Invoice)(nil),                     // 48: kith.v1.Invoice
+	(*LabeledPrice)(nil),                // 49: kith.v1.LabeledPrice
+	(*PaymentReceipt)(nil),              // 50: kith.v1.PaymentReceipt
+	(*Encrypted)(nil),                   // 51: kith.v1.Encrypted
+	(*Text)(nil),                        // 52: kith.v1.Text
+	(*TextEntity)(nil),                  // 53: kith.v1.TextEntity
+	(*Media)(nil),                       // 54: kith.v1.Media
+	(*Image)(nil),                       // 55: kith.v1.Image
+	(*Voice)(nil),                       // 56: kith.v1.Voice
+	(*Video)(nil),                       // 57: kith.v1.Video
+	(*Album)(nil),                       // 58: kith.v1.Album
+	(*Post)(nil),                        // 59: kith.v1.Post
+	(*SharedPost)(nil),                  // 60: kith.v1.SharedPost
+	(*File)(nil),                        // 61: kith.v1.File
+	(*AudioTags)(nil),                   // 62: kith.v1.AudioTags
+	(*Sticker)(nil),                     // 63: kith.v1.Sticker
+	(*Link)(nil),                        // 64: kith.v1.Link
+	(*Location)(nil),                    // 65: kith.v1.Location
+	(*LiveLocation)(nil),                // 66: kith.v1.LiveLocation
+	(*Contact)(nil),                     // 67: kith.v1.Contact
+	(*Custom)(nil),                      // 68: kith.v1.Custom
+	(*Forwarded)(nil),                   // 69: kith.v1.Forwarded
+	(*MessageSent)(nil),                 // 70: kith.v1.MessageSent
+	(*Imported)(nil),                    // 71: kith.v1.Imported
+	(*Generated)(nil),                   // 72: kith.v1.Generated
+	(*ForwardedCopies)(nil),             // 73: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),               // 74: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),               // 75: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),             // 76: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),               // 77: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),              // 78: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),             // 79: kith.v1.MessagesExpired
+	(*ExportMessagesResponse_Item)(nil), // 80: kith.v1.ExportMessagesResponse.Item
+	(*Album_Item)(nil),                  // 81: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),                 // 82: kith.v1.ReplyMarkup
+	(*Interval)(nil),                    // 83: kith.v1.Interval
+	(*Event)(nil),                       // 84: kith.v1.Event
 }
 var file_actors_feature_messaging_messages_messages_proto_depIdxs = []int32{
-	76, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
-	42, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	80, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
+	46, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	10, // 2: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 3: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
 	8,  // 4: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
-	78, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	82, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
 	6,  // 6: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
-	78, // 7: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
+	82, // 7: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
 	0,  // 8: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
 	15, // 9: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	42, // 10: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	65, // 11: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	68, // 12: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	70, // 13: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	42, // 14: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	78, // 15: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	79, // 16: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	48, // 17: kith.v1.Content.text:type_name -> kith.v1.Text
-	51, // 18: kith.v1.Content.image:type_name -> kith.v1.Image
-	52, // 19: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	53, // 20: kith.v1.Content.video:type_name -> kith.v1.Video
-	57, // 21: kith.v1.Content.file:type_name -> kith.v1.File
-	59, // 22: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	60, // 23: kith.v1.Content.link:type_name -> kith.v1.Link
-	61, // 24: kith.v1.Content.location:type_name -> kith.v1.Location
-	63, // 25: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	64, // 26: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	54, // 27: kith.v1.Content.album:type_name -> kith.v1.Album
-	62, // 28: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	55, // 29: kith.v1.Content.post:type_name -> kith.v1.Post
-	56, // 30: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	47, // 31: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	44, // 32: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
-	46, // 33: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
-	43, // 34: kith.v1.Content.call:type_name -> kith.v1.CallRecord
-	1,  // 35: kith.v1.CallRecord.outcome:type_name -> kith.v1.CallRecord.Outcome
-	51, // 36: kith.v1.Invoice.photo:type_name -> kith.v1.Image
-	45, // 37: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
-	49, // 38: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	60, // 39: kith.v1.Text.preview:type_name -> kith.v1.Link
-	50, // 40: kith.v1.Image.media:type_name -> kith.v1.Media
-	49, // 41: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
-	50, // 42: kith.v1.Voice.media:type_name -> kith.v1.Media
-	49, // 43: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
-	50, // 44: kith.v1.Video.media:type_name -> kith.v1.Media
-	51, // 45: kith.v1.Video.poster:type_name -> kith.v1.Image
-	49, // 46: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
-	77, // 47: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	49, // 48: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
-	48, // 49: kith.v1.Post.text:type_name -> kith.v1.Text
-	77, // 50: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	60, // 51: kith.v1.Post.link:type_name -> kith.v1.Link
-	50, // 52: kith.v1.File.media:type_name -> kith.v1.Media
-	49, // 53: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
-	58, // 54: kith.v1.File.audio:type_name -> kith.v1.AudioTags
-	50, // 55: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	50, // 56: kith.v1.Link.media:type_name -> kith.v1.Media
-	42, // 57: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	66, // 58: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	65, // 59: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	68, // 60: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	78, // 61: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	67, // 62: kith.v1.MessageSent.imported:type_name -> kith.v1.Imported
-	2,  // 63: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	70, // 64: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	66, // 65: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	42, // 66: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
-	51, // 67: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	53, // 68: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	5,  // 69: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	28, // 70: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	30, // 71: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	34, // 72: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	36, // 73: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	38, // 74: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	11, // 75: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	13, // 76: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	16, // 77: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	18, // 78: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	20, // 79: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	22, // 80: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	24, // 81: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	26, // 82: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	32, // 83: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	40, // 84: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	3,  // 85: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
-	9,  // 86: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	29, // 87: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	31, // 88: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	35, // 89: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	37, // 90: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	39, // 91: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	12, // 92: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	14, // 93: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	17, // 94: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	19, // 95: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	21, // 96: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	23, // 97: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	25, // 98: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	27, // 99: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	33, // 100: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	41, // 101: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	4,  // 102: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
-	86, // [86:103] is the sub-list for method output_type
-	69, // [69:86] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	46, // 10: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	69, // 11: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	72, // 12: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	74, // 13: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	46, // 14: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	82, // 15: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	83, // 16: kith.v1.EraseUnreadableRequest.readable:type_name -> kith.v1.Interval
+	83, // 17: kith.v1.PurgePageRequest.ranges:type_name -> kith.v1.Interval
+	84, // 18: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	52, // 19: kith.v1.Content.text:type_name -> kith.v1.Text
+	55, // 20: kith.v1.Content.image:type_name -> kith.v1.Image
+	56, // 21: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	57, // 22: kith.v1.Content.video:type_name -> kith.v1.Video
+	61, // 23: kith.v1.Content.file:type_name -> kith.v1.File
+	63, // 24: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	64, // 25: kith.v1.Content.link:type_name -> kith.v1.Link
+	65, // 26: kith.v1.Content.location:type_name -> kith.v1.Location
+	67, // 27: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	68, // 28: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	58, // 29: kith.v1.Content.album:type_name -> kith.v1.Album
+	66, // 30: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	59, // 31: kith.v1.Content.post:type_name -> kith.v1.Post
+	60, // 32: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	51, // 33: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	48, // 34: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
+	50, // 35: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
+	47, // 36: kith.v1.Content.call:type_name -> kith.v1.CallRecord
+	1,  // 37: kith.v1.CallRecord.outcome:type_name -> kith.v1.CallRecord.Outcome
+	55, // 38: kith.v1.Invoice.photo:type_name -> kith.v1.Image
+	49, // 39: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
+	53, // 40: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	64, // 41: kith.v1.Text.preview:type_name -> kith.v1.Link
+	54, // 42: kith.v1.Image.media:type_name -> kith.v1.Media
+	53, // 43: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	54, // 44: kith.v1.Voice.media:type_name -> kith.v1.Media
+	53, // 45: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	54, // 46: kith.v1.Video.media:type_name -> kith.v1.Media
+	55, // 47: kith.v1.Video.poster:type_name -> kith.v1.Image
+	53, // 48: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	81, // 49: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	53, // 50: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	52, // 51: kith.v1.Post.text:type_name -> kith.v1.Text
+	81, // 52: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	64, // 53: kith.v1.Post.link:type_name -> kith.v1.Link
+	54, // 54: kith.v1.File.media:type_name -> kith.v1.Media
+	53, // 55: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	62, // 56: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	54, // 57: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	54, // 58: kith.v1.Link.media:type_name -> kith.v1.Media
+	46, // 59: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	70, // 60: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	69, // 61: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	72, // 62: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	82, // 63: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	71, // 64: kith.v1.MessageSent.imported:type_name -> kith.v1.Imported
+	2,  // 65: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	74, // 66: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	70, // 67: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	46, // 68: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
+	55, // 69: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	57, // 70: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	5,  // 71: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	28, // 72: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	30, // 73: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	34, // 74: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	36, // 75: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	38, // 76: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	40, // 77: kith.v1.Messages.EraseUnreadable:input_type -> kith.v1.EraseUnreadableRequest
+	42, // 78: kith.v1.Messages.PurgePage:input_type -> kith.v1.PurgePageRequest
+	11, // 79: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	13, // 80: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	16, // 81: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	18, // 82: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	20, // 83: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	22, // 84: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	24, // 85: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	26, // 86: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	32, // 87: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	44, // 88: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	3,  // 89: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
+	9,  // 90: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	29, // 91: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	31, // 92: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	35, // 93: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	37, // 94: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	39, // 95: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	41, // 96: kith.v1.Messages.EraseUnreadable:output_type -> kith.v1.EraseUnreadableResponse
+	43, // 97: kith.v1.Messages.PurgePage:output_type -> kith.v1.PurgePageResponse
+	12, // 98: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	14, // 99: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	17, // 100: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	19, // 101: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	21, // 102: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	23, // 103: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	25, // 104: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	27, // 105: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	33, // 106: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	45, // 107: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	4,  // 108: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
+	90, // [90:109] is the sub-list for method output_type
+	71, // [71:90] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messaging_messages_messages_proto_init() }
@@ -6117,16 +6334,17 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 	if File_actors_feature_messaging_messages_messages_proto != nil {
 		return
 	}
+	file_actors_conversation_conversation_proto_init()
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[37].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[41].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[39].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[43].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -6146,7 +6364,7 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 		(*Content_PaymentReceipt)(nil),
 		(*Content_Call)(nil),
 	}
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[74].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[78].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -6156,7 +6374,7 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_messages_messages_proto_rawDesc), len(file_actors_feature_messaging_messages_messages_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   75,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

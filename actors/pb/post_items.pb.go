@@ -44,8 +44,11 @@ type PostItem struct {
 	Views     uint32     `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
 	Forwarded *Forwarded `protobuf:"bytes,17,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // See MessageSent.forwarded. Clients must display it.
 	// See MessageSent.generated. Clients must display it.
-	Generated     *Generated `protobuf:"bytes,18,opt,name=generated,proto3" json:"generated,omitempty"`
-	OnWeb         bool       `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>.
+	Generated *Generated `protobuf:"bytes,18,opt,name=generated,proto3" json:"generated,omitempty"`
+	OnWeb     bool       `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>.
+	// True for the placeholder of a deleted post that still has comments or album items. It has no author and no content.
+	Deleted       bool `protobuf:"varint,21,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	HasAlbum      bool `protobuf:"varint,22,opt,name=has_album,json=hasAlbum,proto3" json:"has_album,omitempty"` // Whether the placeholder has album items, which Albums.Items returns.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -209,6 +212,20 @@ func (x *PostItem) GetGenerated() *Generated {
 func (x *PostItem) GetOnWeb() bool {
 	if x != nil {
 		return x.OnWeb
+	}
+	return false
+}
+
+func (x *PostItem) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *PostItem) GetHasAlbum() bool {
+	if x != nil {
+		return x.HasAlbum
 	}
 	return false
 }
@@ -676,7 +693,7 @@ var File_actors_feature_community_posts_post_items_proto protoreflect.FileDescri
 
 const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\n" +
-	"/actors/feature/community/posts/post_items.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a5actors/feature/community/comments/comment_items.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xdc\x04\n" +
+	"/actors/feature/community/posts/post_items.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a5actors/feature/community/comments/comment_items.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x93\x05\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -697,7 +714,9 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\x05views\x18\x10 \x01(\rR\x05views\x120\n" +
 	"\tforwarded\x18\x11 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x120\n" +
 	"\tgenerated\x18\x12 \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\x12\x15\n" +
-	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\"T\n" +
+	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\x12\x18\n" +
+	"\adeleted\x18\x15 \x01(\bR\adeleted\x12\x1b\n" +
+	"\thas_album\x18\x16 \x01(\bR\bhasAlbum\"T\n" +
 	"\x11ListPostsResponse\x12'\n" +
 	"\x05posts\x18\x01 \x03(\v2\x11.kith.v1.PostItemR\x05posts\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"g\n" +

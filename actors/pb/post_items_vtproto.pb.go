@@ -42,6 +42,8 @@ func (m *PostItem) CloneVT() *PostItem {
 	r.Forwarded = m.Forwarded.CloneVT()
 	r.Generated = m.Generated.CloneVT()
 	r.OnWeb = m.OnWeb
+	r.Deleted = m.Deleted
+	r.HasAlbum = m.HasAlbum
 	if rhs := m.Latest; rhs != nil {
 		tmpContainer := make([]*CommentItem, len(rhs))
 		for k, v := range rhs {
@@ -231,6 +233,30 @@ func (m *PostItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.HasAlbum {
+		i--
+		if m.HasAlbum {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb0
+	}
+	if m.Deleted {
+		i--
+		if m.Deleted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa8
 	}
 	if m.OnWeb {
 		i--
@@ -903,6 +929,12 @@ func (m *PostItem) SizeVT() (n int) {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.OnWeb {
+		n += 3
+	}
+	if m.Deleted {
+		n += 3
+	}
+	if m.HasAlbum {
 		n += 3
 	}
 	n += len(m.unknownFields)
@@ -1591,6 +1623,46 @@ func (m *PostItem) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.OnWeb = bool(v != 0)
+		case 21:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Deleted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Deleted = bool(v != 0)
+		case 22:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasAlbum", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasAlbum = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

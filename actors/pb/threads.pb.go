@@ -257,7 +257,7 @@ type ThreadItem struct {
 	Following     ThreadItem_Following   `protobuf:"varint,5,opt,name=following,proto3,enum=kith.v1.ThreadItem_Following" json:"following,omitempty"`
 	Unread        uint32                 `protobuf:"varint,6,opt,name=unread,proto3" json:"unread,omitempty"`                         // The number of unread replies. Zero unless the caller follows the thread.
 	Read          uint64                 `protobuf:"varint,7,opt,name=read,proto3" json:"read,omitempty"`                             // The seq in the thread of the last reply that the caller has read.
-	Root          *Quote                 `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`                              // An excerpt of the root. Only List sets it, and not for the tenant.
+	Root          *Quote                 `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`                              // An excerpt of the root. Only List sets it, and not for the tenant. It has no `type` if the root was deleted.
 	Name          string                 `protobuf:"bytes,9,opt,name=name,proto3" json:"name,omitempty"`                              // Empty unless an app's backend has set it.
 	OwnerId       string                 `protobuf:"bytes,10,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`        // The user that the app's backend has named as the creator, if any.
 	CreatedAt     int64                  `protobuf:"varint,11,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds. Set only for a named thread.

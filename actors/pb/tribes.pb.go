@@ -1759,6 +1759,7 @@ type TribeMemberStatusResponse struct {
 	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Unset for non-members.
 	Denied        []Right_Kind           `protobuf:"varint,2,rep,packed,name=denied,proto3,enum=kith.v1.Right_Kind" json:"denied,omitempty"` // Includes the rights that the tribe's permissions withhold.
 	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`
+	Dissolved     bool                   `protobuf:"varint,4,opt,name=dissolved,proto3" json:"dissolved,omitempty"` // Whether the tribe itself was dissolved.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1810,6 +1811,13 @@ func (x *TribeMemberStatusResponse) GetDenied() []Right_Kind {
 func (x *TribeMemberStatusResponse) GetModerates() bool {
 	if x != nil {
 		return x.Moderates
+	}
+	return false
+}
+
+func (x *TribeMemberStatusResponse) GetDissolved() bool {
+	if x != nil {
+		return x.Dissolved
 	}
 	return false
 }
@@ -3839,11 +3847,12 @@ const file_actors_feature_community_tribes_tribes_proto_rawDesc = "" +
 	"\x18RemoveTribeGroupResponse\"\\\n" +
 	"\x18TribeMemberStatusRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x89\x01\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\"\xa7\x01\n" +
 	"\x19TribeMemberStatusResponse\x12!\n" +
 	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12+\n" +
 	"\x06denied\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denied\x12\x1c\n" +
-	"\tmoderates\x18\x03 \x01(\bR\tmoderates\"\x94\x01\n" +
+	"\tmoderates\x18\x03 \x01(\bR\tmoderates\x12\x1c\n" +
+	"\tdissolved\x18\x04 \x01(\bR\tdissolved\"\x94\x01\n" +
 	"\x12TribeAdmitsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x1e\n" +

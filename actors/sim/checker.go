@@ -37,6 +37,7 @@ type checker struct {
 	heads        map[entity.Ref]uint64 // seq of the last event published
 	oracle       *oracle
 	files        fileModel
+	deletions    deletionModel
 	oracleOff    bool   // the oracle is disabled
 	commits      int    // commits so far
 	guardianCode string // unused guardian invitation code, if any
@@ -68,7 +69,8 @@ func newChecker(w *world) *checker {
 		w: w, current: NewModel(), durable: NewModel(),
 		steps: map[entity.Ref]int{}, durableSteps: map[entity.Ref]int{}, claims: map[any]claim{}, sent: map[sender][]*entity.Call{},
 		heads: map[entity.Ref]uint64{}, oracle: newOracle(w),
-		files: fileModel{objects: map[string]bool{}, overtaken: map[entity.Ref]bool{}},
+		deletions: newDeletionModel(),
+		files:     fileModel{objects: map[string]bool{}, overtaken: map[entity.Ref]bool{}},
 	}
 }
 
@@ -89,7 +91,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 	var read readPositions
 	if b != nil {
 		read = c.readPositions(b.Ref(), out)
-		c.queued.effects = append(c.queued.effects, c.files.observeStep(c.current, b.Ref(), j, out))
+		c.queued.effects = append(c.queued.effects, c.files.observeStep(c.current, b.Ref(), j, out), c.observeDeletion(b.Ref(), j, out))
 	}
 	c.current.Commit(out.Writes)
 	c.queued.writes = append(c.queued.writes, out.Writes...)

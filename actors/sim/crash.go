@@ -218,6 +218,7 @@ func (d *driver) finish() {
 	d.comparePlaces()
 	d.compareFiles()
 	d.compareLiveLocations()
+	d.findUnreadableContent()
 	d.clearBadges()
 	d.verify()
 	if err := w.crash(false); err != nil {
@@ -243,8 +244,9 @@ func (d *driver) verify() {
 func checkOrphanedRows(reg *entity.Registry, rows entity.Reader) error {
 	// These tables may outlive a message, but then hold no content. Log records that the message was
 	// revoked, and the Hidden tables hide that record from users who deleted the message. ForwardedCopies
-	// tracks the copies of a message that everyone has deleted, until its author is erased.
-	found, err := reg.OrphanedRows(rows, "Log", "HiddenMessage", "HiddenCount", "ForwardedCopies")
+	// and UnsignedPost track the copies of a message that everyone has deleted. The rest belong to placeholders.
+	found, err := reg.OrphanedRows(rows, "Log", "HiddenMessage", "HiddenCount", "ForwardedCopies", "UnsignedPost",
+		"PostSettings", "DiscussedPost", "CommentedPost", "AlbumSettings", "AlbumEntry")
 	for _, p := range found {
 		err = errors.Join(err, errors.New(p.String()))
 	}

@@ -99,6 +99,7 @@ func (d *driver) next() *entity.Call {
 		{50, d.planPosts},
 		{40, d.planComments},
 		{150, d.planThread},
+		{500, d.planAbandonment},
 		{100, d.planTribeAdmin},
 		{15, d.planCaseDecisions},
 		{150, d.planPushRegistration},

@@ -258,8 +258,8 @@ func (d *driver) compareTribes() {
 				w.fail("%s has a name that is confusable with another tribe's", t.ref)
 			}
 			named[t.ref.Tenant] = true
-		case (t.posts.tribe && t.dissolved != 0 || t.posts.post != 0 && !above.exists(t.posts.post)) && len(t.messages) > 0:
-			w.fail("%s still has messages, although its tribe or its post is gone", t.ref)
+		case (t.isDeleted() || t.posts.post != 0 && above.messages[t.posts.post] == nil) && slices.ContainsFunc(slices.Collect(maps.Keys(t.messages)), t.exists):
+			w.fail("%s still has messages, although it was deleted or its post is gone", t.ref)
 		case above != nil && slices.ContainsFunc(userIDs, func(user string) bool { return t.isMember(user) && !above.isMember(user) }):
 			w.fail("%s has a member who is not in its tribe %s", t.ref, above.ref)
 		}

@@ -63,6 +63,7 @@ func (d *driver) runErasures(steps int) {
 	}
 	d.checkErased()
 	d.compareFiles()
+	d.findUnreadableContent()
 	if w.failure != nil {
 		return
 	}

@@ -60,6 +60,7 @@ type conversationModel struct {
 	channel     bool
 	large       bool
 	dissolved   uint64             // seq of the GroupDissolved event, or zero
+	abandoned   bool               // it was dissolved, but not deleted
 	roles       map[string]pb.Role // by user id
 	subscribers map[string]bool    // subscribers to the log, by user id
 	banned      map[string]bool    // users whom an admin has removed, by user id
@@ -221,6 +222,7 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		o.recordProtection(t, e.By, e.Seq, b)
 	case *pb.GroupDissolved:
 		t.dissolve(e.Seq)
+		t.abandoned = b.Abandoned
 	case *pb.MessageSent:
 		t.recordNewerMessage()
 		t.messages[e.Seq] = &messageModel{content: b.Content, by: e.By, at: e.At, replyTo: b.ReplyTo}
@@ -231,7 +233,7 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		t.messages[b.Seq].edited = e.Seq
 	case *pb.MessageRevoked:
 		t.messages[b.Seq].content = nil
-		t.messages[b.Seq].deletedByAll = t.messages[b.Seq].deletedByAll || t.clearedByAll(b.Seq)
+		t.messages[b.Seq].deletedByAll = t.messages[b.Seq].deletedByAll || t.clearedByAll(b.Seq) || t.isPurgeable(b.Seq)
 	case *pb.MessagesExpired:
 		if kept := t.direct.clearing; kept != nil {
 			for b.From = max(b.From, *kept+1); *kept < b.Through; *kept++ {
@@ -296,6 +298,9 @@ func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
 
 // inMembership reports whether one of the user's memberships covers seq.
 func (t *conversationModel) inMembership(user string, seq uint64) bool {
+	if all := t.members[user]; t.isDeleted() && len(all) > 0 {
+		return seq == all[len(all)-1].through
+	}
 	for _, in := range t.members[user] {
 		if seq >= in.from && (in.through == 0 || seq <= in.through) {
 			return true

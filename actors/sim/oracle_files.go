@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -13,6 +14,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // unusedFileTTL is how long unsent uploads and unopened view-once files are kept.
@@ -26,6 +28,7 @@ type upload struct {
 	planned  bool // the remaining upload calls are planned
 	unsent   bool // complete, but no send is planned yet
 	deleted  bool // by its owner or the scanner
+	scanned  bool
 }
 
 // A fileModel tracks the durable files, albums and stored objects.
@@ -88,7 +91,7 @@ func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *e
 }
 
 func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
-	deleted, complete := "", ""
+	deleted, complete, scanned := "", "", ""
 	switch req := call.Req.(type) {
 	case *pb.BeginFileRequest:
 		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, viewOnce: req.Name == "once"})
@@ -99,6 +102,7 @@ func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
 	case *pb.DeleteFileRequest:
 		deleted = req.Ref
 	case *pb.RecordScanRequest:
+		scanned = req.Ref
 		if req.Refused {
 			deleted = req.Ref
 		}
@@ -106,6 +110,7 @@ func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
 	for _, u := range p.uploads {
 		u.deleted = u.deleted || u.ref == deleted
 		u.unsent = u.unsent || u.ref == complete
+		u.scanned = u.scanned || u.ref == scanned
 	}
 }
 
@@ -263,15 +268,15 @@ func (d *driver) compareFiles() {
 			c := d.ownCall(u.by, req)
 			return w.reg.Query(w.check.durable, c, w.check.queryEnv(c.To))
 		}
-		exists := query(&pb.UploadRequest{Ref: u.ref}).Err == nil
 		carried := !u.viewOnce && d.isReferenced(u.ref)
-		found, _ := query(&pb.LocateFileRequest{File: &pb.FilePlace{Ref: u.ref}}).Reply.(*pb.LocateFileResponse)
+		found, _ := query(d.findRequest(u)).Reply.(*pb.LocateFileResponse)
+		exists := found != nil || query(&pb.UploadRequest{Ref: u.ref}).Err == nil
 		switch {
 		case exists && !carried:
 			w.fail("file %s of %s is unreferenced but still exists", u.ref, u.by.User)
 		case found != nil && !p.objects[found.Object]:
 			w.fail("the object of the file %s of %s was discarded", u.ref, u.by.User)
-		case found == nil && carried && !u.deleted && !p.overtaken[u.by.Ref()] && !w.check.oracleOff:
+		case found == nil && carried && !u.deleted && !d.diedInQuarantine(u) && !p.overtaken[u.by.Ref()]:
 			w.fail("file %s of %s is referenced but was deleted", u.ref, u.by.User)
 		}
 		needed[found.GetObject()] = true
@@ -281,6 +286,21 @@ func (d *driver) compareFiles() {
 			w.fail("the object %s is kept, although no file needs it", object)
 		}
 	}
+}
+
+// diedInQuarantine reports whether a file's owner was erased while the file awaited its scan.
+func (d *driver) diedInQuarantine(u *upload) bool {
+	scans := policy.KeyOf("scanned").Value(d.w.core.Policy(u.by.Tenant)).(bool)
+	return scans && !u.scanned && d.w.check.deletions.isErased(u.by.Tenant, u.by.Number)
+}
+
+// findRequest returns the query for a file's object, which also works after its owner's erasure.
+func (d *driver) findRequest(u *upload) *pb.FindFileRequest {
+	req := &pb.FindFileRequest{}
+	d.w.reg.Browse(d.w.check.durable, u.by.Ref(), d.w.core.Policy(u.by.Tenant), func(v *entity.View) {
+		req.Owner, req.Id = entity.UnsealID(v, "file refs", strings.TrimPrefix(u.ref, "kith-"))
+	})
+	return req
 }
 
 // evidenceObjects returns the objects that cases refer to, and checks that they still exist.

@@ -181,8 +181,6 @@ func (o *oracle) recordPostEvent(t *conversationModel, e *entity.Event, body pro
 		t.public.recordUsername(b.Username, e.Seq)
 	case *pb.GroupDetached:
 		t.posts.parent = nil
-	case *pb.MessageRevoked:
-		delete(t.posts.readers, b.Seq)
 	case *pb.MessageSent, *pb.MessageEdited:
 		t.posts.wrote[e.By] = e.Seq
 	}
@@ -252,9 +250,10 @@ func (t *conversationModel) postedAsMinor(seq uint64) bool {
 
 // mayReadPost reports whether a user may read a post.
 func (t *conversationModel) mayReadPost(user string, seq uint64) bool {
-	if !t.hasPosts() || !t.exists(seq) {
-		return false
-	}
+	return t.hasPosts() && t.exists(seq) && t.isInAudience(user, seq)
+}
+
+func (t *conversationModel) isInAudience(user string, seq uint64) bool {
 	o := t.oracle
 	tenant := t.ref.Tenant
 	author := t.messages[seq].by
@@ -307,7 +306,7 @@ func (t *conversationModel) moderates(user string) bool {
 // mayReadComments reports whether a user may read the comments on a post. An author who has left is
 // treated like any other non-member.
 func (t *conversationModel) mayReadComments(user string, seq uint64) bool {
-	return t.mayReadPost(user, seq) && (t.isMember(user) || t.audienceKind(seq) == pb.Readers_PUBLIC && t.mayReadPublic(user))
+	return t.mayOpenPost(user, seq) && (t.isMember(user) || t.audienceKind(seq) == pb.Readers_PUBLIC && t.mayReadPublic(user))
 }
 
 // isChatThread reports whether this is a thread of a group or channel.
@@ -334,7 +333,7 @@ func (t *conversationModel) mayReadThread(user string) bool {
 
 // mayReadReplies reports whether a user may read the thread of a message in a group or channel.
 func (t *conversationModel) mayReadReplies(user string, root uint64) bool {
-	return t.isMember(user) && root >= t.firstThreadRoot(user) && t.exists(root) && t.mayRead(user, root)
+	return t.isMember(user) && root >= t.firstThreadRoot(user) && (t.exists(root) || t.isPlaceholder(root)) && t.mayRead(user, root)
 }
 
 // firstThreadRoot returns the first seq from which a current member can read the chat without a gap. If the history
@@ -377,7 +376,7 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 	case *pb.GetPostRequest:
 		if reply, ok := res.Reply.(*pb.GetPostResponse); ok {
 			return t.checkPost(user, reply.Post)
-		} else if t.mayReadPost(user, req.Seq) {
+		} else if t.mayOpenPost(user, req.Seq) {
 			return "the query failed, but the user may read the post"
 		}
 	case *pb.ListPostsRequest:
@@ -398,8 +397,9 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 
 func (t *conversationModel) checkPost(user string, post *pb.PostItem) string {
 	switch {
-	case !t.mayReadPost(user, post.Seq):
+	case !t.mayOpenPost(user, post.Seq):
 		return fmt.Sprintf("it has post %d, which they may not read", post.Seq)
+	case post.Deleted && post.By == "" && post.Content == nil && !t.exists(post.Seq):
 	case post.By != t.messages[post.Seq].by || !proto.Equal(post.Content, t.messages[post.Seq].content):
 		return fmt.Sprintf("post %d has the wrong author or content", post.Seq)
 	}

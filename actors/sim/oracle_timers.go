@@ -91,7 +91,7 @@ type dueMessage struct {
 	what   *pb.SendRequest
 	item   *pb.ScheduledItem
 	tried  bool
-	gone   bool // the tribe has since been dissolved
+	gone   bool // the conversation has since been deleted
 }
 
 func newTimersModel() timersModel {
@@ -234,10 +234,10 @@ func (o *oracle) recordSettled(t *conversationModel, postponed bool) {
 	t.timers.due = t.timers.due[1:]
 }
 
-// dropScheduled discards the scheduled messages of a dissolved tribe.
+// dropScheduled discards the scheduled messages of a deleted conversation.
 func (o *oracle) dropScheduled(t *conversationModel) {
-	if t.dissolved == 0 || !t.posts.tribe {
-		o.w.fail("%s: scheduled messages are deleted, but it is not a dissolved tribe", t.ref)
+	if !t.isDeleted() {
+		o.w.fail("%s: scheduled messages are deleted, but the conversation is not", t.ref)
 	}
 	clear(t.timers.waiting)
 	for i := range t.timers.due {
@@ -295,7 +295,7 @@ func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body pro
 		}
 		t.timers.expiries[e.Seq] = expiry{e.At, e.At, int64(ttl) * 1000, e.At}
 	case *pb.MessagesExpired:
-		if t.direct.clearing != nil || b.MetadataOnly && o.ciphertextMayExpire() || t.dissolved != 0 && (t.posts.tribe || t.posts.post != 0) {
+		if t.direct.clearing != nil || b.MetadataOnly && o.ciphertextMayExpire() {
 			return
 		}
 		life := entity.MessageTTL.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant-wide TTL, which is enforced within an hour.
@@ -305,7 +305,7 @@ func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body pro
 			if end.sent > e.At && o.w.earlier != 0 { // The node may have detected the clock jump before the oracle.
 				end.past = min(end.past, end.least, o.w.earlier)
 			}
-			if seq >= b.From && seq <= b.Through && !due(end.at(e.At)) && !due(end.after(e.At, life)) {
+			if seq >= b.From && seq <= b.Through && !due(end.at(e.At)) && !due(end.after(e.At, life)) && !t.isPurgeable(seq) {
 				o.w.fail("%s: message %d has expired too early, at %d; its time is %d (0: none)", t.ref, seq, e.At, end.at(e.At))
 			}
 		}

@@ -32,6 +32,10 @@ func dataLocationKey(to entity.Ref) pb.DataLocationKey {
 	return pb.DataLocationKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
 }
 
+// A FileHolder counts a feature's references to one of the user's files from the user's own rows. Erasure deletes those
+// rows without releasing the references. Register it with entity.Define, under the feature's name.
+type FileHolder func(v entity.Viewer, id uint64, ref string) uint32
+
 // ErasedID replaces an erased peer's user ID in a dialog. No account can have this ID.
 const ErasedID = "(deleted)"
 
@@ -56,6 +60,8 @@ func rejectIfErased(v entity.Viewer, req proto.Message) error {
 	}
 	switch req.(type) {
 	case *pb.EraseAccountRequest, *pb.EraseAccountPageRequest, *pb.ReleaseUserIdRequest:
+		return nil
+	case *pb.UseFileRequest, *pb.ShareOwnFileRequest: // Other users' messages can keep the user's files.
 		return nil
 	case *pb.ForgetRelationRequest: // Rejecting it would make two erased users exchange this request forever.
 		return nil

@@ -138,20 +138,6 @@ func TestAlbums_RestrictedAlbumLeadsNoStrangerToMinor(t *testing.T) {
 	}
 }
 
-func TestAlbums_ItemsAreErasedWithCreator(t *testing.T) {
-	t.Parallel()
-	g := newAlbumFixture(t, 3)
-	g.add(g.people[2], 3)
-	g.DeleteAccount(g.people[1])
-	g.WaitAndSettle(time.Minute)
-	g.WaitAndSettle(time.Minute)
-	_, err := g.Try(g.people[0], "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq})
-	files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files
-	if err == nil || g.CountRowsWith("canary") > 0 || len(files) > 0 {
-		t.Errorf("the album is %v, %d rows have a caption, and the files are %v; want none", err, g.CountRowsWith("canary"), files)
-	}
-}
-
 func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)

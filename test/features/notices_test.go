@@ -108,8 +108,8 @@ func TestNotices_CommentNoticesAreDeletedWithPost(t *testing.T) {
 	tribe, post, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
-	p.run("bob", "Messages.Revoke", "conversation_id: %d seq: %d", tribe, post)
-	p.want("the post is deleted", retracted)
+	p.run("ann", "Messages.Revoke", "conversation_id: %d seq: %d with_replies: true", tribe, post)
+	p.want("the post is deleted", retracted, "|There is a moderation decision about your account or content")
 	p.wantNotices("the post is deleted", "bob", "[]")
 }
 

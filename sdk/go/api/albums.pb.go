@@ -48,7 +48,9 @@ type AlbumView struct {
 	PendingRemoval uint32 `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`
 	// Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
 	// users about this before they add items.
-	OnWeb         bool `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
+	OnWeb bool `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
+	// True if the album's post was deleted. It has no title or creator, and keeps only other users' items.
+	Deleted       bool `protobuf:"varint,13,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -156,6 +158,13 @@ func (x *AlbumView) GetPendingRemoval() uint32 {
 func (x *AlbumView) GetOnWeb() bool {
 	if x != nil {
 		return x.OnWeb
+	}
+	return false
+}
+
+func (x *AlbumView) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
 	}
 	return false
 }
@@ -1254,7 +1263,7 @@ var File_kith_api_v1_albums_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\n" +
-	"\x18kith/api/v1/albums.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\"\xa6\x02\n" +
+	"\x18kith/api/v1/albums.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\"\xc0\x02\n" +
 	"\tAlbumView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x0e\n" +
@@ -1267,7 +1276,8 @@ const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\amay_add\x18\t \x01(\bR\x06mayAdd\x12'\n" +
 	"\x0fpending_removal\x18\n" +
 	" \x01(\rR\x0ependingRemoval\x12\x15\n" +
-	"\x06on_web\x18\f \x01(\bR\x05onWeb\"\xbd\x01\n" +
+	"\x06on_web\x18\f \x01(\bR\x05onWeb\x12\x18\n" +
+	"\adeleted\x18\r \x01(\bR\adeleted\"\xbd\x01\n" +
 	"\rAlbumItemView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x04item\x18\x02 \x01(\v2\x17.kith.api.v1.Album.ItemR\x04item\x12\x18\n" +

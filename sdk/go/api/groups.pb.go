@@ -3329,7 +3329,10 @@ func (*GroupPhotoChanged) Descriptor() ([]byte, []int) {
 
 // GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
 type GroupDissolved struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if nobody deleted the conversation, but its owner has gone and no member could take over. Former members can then
+	// still read their history.
+	Abandoned     bool `protobuf:"varint,1,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3362,6 +3365,13 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
 	return file_kith_api_v1_groups_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *GroupDissolved) GetAbandoned() bool {
+	if x != nil {
+		return x.Abandoned
+	}
+	return false
 }
 
 // MembersJoined is sent instead of MemberJoined when several users are added at once.
@@ -3817,8 +3827,9 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	" \x01(\v2\x18.kith.api.v1.ChatDetailsR\adetails\x12\x1f\n" +
 	"\vmax_members\x18\v \x01(\rR\n" +
 	"maxMembers\"\x13\n" +
-	"\x11GroupPhotoChanged\"\x10\n" +
-	"\x0eGroupDissolved\"*\n" +
+	"\x11GroupPhotoChanged\".\n" +
+	"\x0eGroupDissolved\x12\x1c\n" +
+	"\tabandoned\x18\x01 \x01(\bR\tabandoned\"*\n" +
 	"\rMembersJoined\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"M\n" +
 	"\x12InvitationReceived\x127\n" +

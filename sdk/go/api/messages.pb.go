@@ -1143,6 +1143,9 @@ type RevokeRequest struct {
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Applies the author's time limit to a server key that acts as the tenant.
 	EnforceWindow bool `protobuf:"varint,5,opt,name=enforce_window,json=enforceWindow,proto3" json:"enforce_window,omitempty"`
+	// Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
+	// DELETE_MESSAGES right.
+	WithReplies   bool `protobuf:"varint,6,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1208,6 +1211,13 @@ func (x *RevokeRequest) GetReason() string {
 func (x *RevokeRequest) GetEnforceWindow() bool {
 	if x != nil {
 		return x.EnforceWindow
+	}
+	return false
+}
+
+func (x *RevokeRequest) GetWithReplies() bool {
+	if x != nil {
+		return x.WithReplies
 	}
 	return false
 }
@@ -4297,7 +4307,9 @@ func (x *MessageEdited) GetMessage() *MessageSent {
 type MessageRevoked struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Seq of the message.
-	Seq           uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	// Whether its thread, comments and album items were deleted too. It may have been revoked before.
+	WithReplies   bool `protobuf:"varint,2,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4337,6 +4349,13 @@ func (x *MessageRevoked) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MessageRevoked) GetWithReplies() bool {
+	if x != nil {
+		return x.WithReplies
+	}
+	return false
 }
 
 // MessagesExpired is sent to a conversation's members when messages expire or the history is cleared.
@@ -4650,14 +4669,15 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\acontent\x18\x04 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x120\n" +
 	"\x06markup\x18\x05 \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\" \n" +
 	"\fEditResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xa8\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xcb\x01\n" +
 	"\rRevokeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12%\n" +
-	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\"\"\n" +
+	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\x12!\n" +
+	"\fwith_replies\x18\x06 \x01(\bR\vwithReplies\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
 	"\x14MessageLimitsRequest\"\x8f\x02\n" +
@@ -4933,9 +4953,10 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\aDROPPED\x10\x10\"U\n" +
 	"\rMessageEdited\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x122\n" +
-	"\amessage\x18\x02 \x01(\v2\x18.kith.api.v1.MessageSentR\amessage\"\"\n" +
+	"\amessage\x18\x02 \x01(\v2\x18.kith.api.v1.MessageSentR\amessage\"E\n" +
 	"\x0eMessageRevoked\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"d\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
+	"\fwith_replies\x18\x02 \x01(\bR\vwithReplies\"d\n" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +

@@ -59,7 +59,11 @@ type PostItem struct {
 	// See MessageSent.generated. Clients must display it.
 	Generated *Generated `protobuf:"bytes,18,opt,name=generated,proto3" json:"generated,omitempty"`
 	// Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>.
-	OnWeb         bool `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
+	OnWeb bool `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
+	// True for the placeholder of a deleted post that still has comments or album items. It has no author and no content.
+	Deleted bool `protobuf:"varint,21,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// Whether the placeholder has album items, which Albums.Items returns.
+	HasAlbum      bool `protobuf:"varint,22,opt,name=has_album,json=hasAlbum,proto3" json:"has_album,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +231,20 @@ func (x *PostItem) GetOnWeb() bool {
 	return false
 }
 
+func (x *PostItem) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *PostItem) GetHasAlbum() bool {
+	if x != nil {
+		return x.HasAlbum
+	}
+	return false
+}
+
 // ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
 // The list is empty if the conversation does not exist or the caller cannot read it.
 type ListPostsResponse struct {
@@ -285,7 +303,7 @@ var File_kith_api_v1_post_items_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_post_items_proto_rawDesc = "" +
 	"\n" +
-	"\x1ckith/api/v1/post_items.proto\x12\vkith.api.v1\x1a\x1fkith/api/v1/comment_items.proto\x1a\x1ekith/api/v1/conversation.proto\x1a\x1akith/api/v1/messages.proto\"\xf4\x04\n" +
+	"\x1ckith/api/v1/post_items.proto\x12\vkith.api.v1\x1a\x1fkith/api/v1/comment_items.proto\x1a\x1ekith/api/v1/conversation.proto\x1a\x1akith/api/v1/messages.proto\"\xab\x05\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -306,7 +324,9 @@ const file_kith_api_v1_post_items_proto_rawDesc = "" +
 	"\x05views\x18\x10 \x01(\rR\x05views\x124\n" +
 	"\tforwarded\x18\x11 \x01(\v2\x16.kith.api.v1.ForwardedR\tforwarded\x124\n" +
 	"\tgenerated\x18\x12 \x01(\v2\x16.kith.api.v1.GeneratedR\tgenerated\x12\x15\n" +
-	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\"X\n" +
+	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\x12\x18\n" +
+	"\adeleted\x18\x15 \x01(\bR\adeleted\x12\x1b\n" +
+	"\thas_album\x18\x16 \x01(\bR\bhasAlbum\"X\n" +
 	"\x11ListPostsResponse\x12+\n" +
 	"\x05posts\x18\x01 \x03(\v2\x15.kith.api.v1.PostItemR\x05posts\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursorB?\n" +

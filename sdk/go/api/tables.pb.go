@@ -18,7 +18,8 @@ var MessagesSend = Method[SendRequest, SendResponse]{MethodInfo{Name: "Messages.
 var MessagesEdit = Method[EditRequest, EditResponse]{MethodInfo{Name: "Messages.Edit"}}
 
 // MessagesRevoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked.
-// Revoking it again has no effect.
+// Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it
+// remains as an empty placeholder for them, unless `with_replies` is set.
 //
 // Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after
 // they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time
@@ -614,7 +615,9 @@ var GroupsChange = Method[ChangeGroupRequest, ChangeGroupResponse]{MethodInfo{Na
 // username at the same moment.
 var GroupsSetUsername = Method[SetGroupUsernameRequest, SetGroupUsernameResponse]{MethodInfo{Name: "Groups.SetUsername"}}
 
-// GroupsDissolve permanently closes a conversation and removes all its members. Only the owner can call it.
+// GroupsDissolve permanently deletes a conversation for everyone, with all its messages, threads and files. Nobody can read
+// them after the call, and the server erases them in the background. Forwarded copies in other conversations remain.
+// Only the owner can call it.
 var GroupsDissolve = Method[DissolveRequest, DissolveResponse]{MethodInfo{Name: "Groups.Dissolve"}}
 
 // GroupsGetMembers returns up to 10 members by user ID, with their attributes. It omits users who are not
@@ -1085,7 +1088,7 @@ var TribesChange = Method[ChangeTribeRequest, ChangeTribeResponse]{MethodInfo{Na
 // owner can call it, and repeating the call has no effect.
 //
 // During the grace period, members can read and leave, but no one can write or join. Afterward, the
-// tribe's posts are permanently deleted and its groups are dissolved.
+// tribe's posts and its groups are permanently deleted.
 var TribesDissolve = Method[DissolveTribeRequest, DissolveTribeResponse]{MethodInfo{Name: "Tribes.Dissolve"}}
 
 // TribesRestore cancels a tribe's deletion during the grace period. Only the owner can call it.
@@ -1640,8 +1643,9 @@ var FilesBeginAttachment = Method[BeginAttachmentRequest, BeginAttachmentRespons
 var FilesList = Method[ListFilesRequest, ListFilesResponse]{MethodInfo{Name: "Files.List", Query: true}}
 
 // FilesDelete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
-// but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
-// caller's avatar.
+// but lose its name and blurred preview, and the file can no longer be downloaded. It fails with
+// `file_is_profile_photo` if the file is the caller's avatar, and with `file_used_by_others` if it is part of another
+// user's message, as a sticker or through an import.
 var FilesDelete = Method[DeleteFileRequest, DeleteFileResponse]{MethodInfo{Name: "Files.Delete"}}
 
 // FilesLink returns a temporary URL that downloads a file without an access token, for use in media players

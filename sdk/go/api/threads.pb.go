@@ -92,7 +92,7 @@ type ThreadItem struct {
 	Unread uint32 `protobuf:"varint,6,opt,name=unread,proto3" json:"unread,omitempty"`
 	// The seq in the thread of the last reply that the caller has read.
 	Read uint64 `protobuf:"varint,7,opt,name=read,proto3" json:"read,omitempty"`
-	// An excerpt of the root. Only List sets it, and not for the tenant.
+	// An excerpt of the root. Only List sets it, and not for the tenant. It has no `type` if the root was deleted.
 	Root *Quote `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`
 	// Empty unless an app's backend has set it.
 	Name string `protobuf:"bytes,9,opt,name=name,proto3" json:"name,omitempty"`

@@ -23,7 +23,8 @@ export interface Methods {
   'Messages.Edit': [EditRequest, EditResponse];
   /**
    * Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked.
-   * Revoking it again has no effect.
+   * Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it
+   * remains as an empty placeholder for them, unless `with_replies` is set.
    *
    * Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after
    * they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time
@@ -619,7 +620,11 @@ export interface Methods {
    * username at the same moment.
    */
   'Groups.SetUsername': [SetGroupUsernameRequest, SetGroupUsernameResponse];
-  /** Dissolve permanently closes a conversation and removes all its members. Only the owner can call it. */
+  /**
+   * Dissolve permanently deletes a conversation for everyone, with all its messages, threads and files. Nobody can read
+   * them after the call, and the server erases them in the background. Forwarded copies in other conversations remain.
+   * Only the owner can call it.
+   */
   'Groups.Dissolve': [DissolveRequest, DissolveResponse];
   /**
    * GetMembers returns up to 10 members by user ID, with their attributes. It omits users who are not
@@ -1112,7 +1117,7 @@ export interface Methods {
    * owner can call it, and repeating the call has no effect.
    *
    * During the grace period, members can read and leave, but no one can write or join. Afterward, the
-   * tribe's posts are permanently deleted and its groups are dissolved.
+   * tribe's posts and its groups are permanently deleted.
    */
   'Tribes.Dissolve': [DissolveTribeRequest, DissolveTribeResponse];
   /** Restore cancels a tribe's deletion during the grace period. Only the owner can call it. */
@@ -1684,8 +1689,9 @@ export interface Methods {
   'Files.List': [ListFilesRequest, ListFilesResponse];
   /**
    * Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
-   * but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
-   * caller's avatar.
+   * but lose its name and blurred preview, and the file can no longer be downloaded. It fails with
+   * `file_is_profile_photo` if the file is the caller's avatar, and with `file_used_by_others` if it is part of another
+   * user's message, as a sticker or through an import.
    */
   'Files.Delete': [DeleteFileRequest, DeleteFileResponse];
   /**
@@ -3281,6 +3287,11 @@ export interface RevokeRequest {
   reason?: string;
   /** Applies the author's time limit to a server key that acts as the tenant. */
   enforce_window?: boolean;
+  /**
+   * Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
+   * DELETE_MESSAGES right.
+   */
+  with_replies?: boolean;
 }
 
 /** RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked. */
@@ -3836,6 +3847,8 @@ export interface MessageEdited {
 export interface MessageRevoked {
   /** Seq of the message. */
   seq?: number;
+  /** Whether its thread, comments and album items were deleted too. It may have been revoked before. */
+  with_replies?: boolean;
 }
 
 /**
@@ -7115,7 +7128,13 @@ export interface GroupChanged {
 export type GroupPhotoChanged = Record<string, never>;
 
 /** GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event. */
-export type GroupDissolved = Record<string, never>;
+export interface GroupDissolved {
+  /**
+   * True if nobody deleted the conversation, but its owner has gone and no member could take over. Former members can then
+   * still read their history.
+   */
+  abandoned?: boolean;
+}
 
 /** MembersJoined is sent instead of MemberJoined when several users are added at once. */
 export interface MembersJoined {
@@ -7457,6 +7476,8 @@ export interface AlbumView {
    * users about this before they add items.
    */
   on_web?: boolean;
+  /** True if the album's post was deleted. It has no title or creator, and keeps only other users' items. */
+  deleted?: boolean;
 }
 
 /** An AlbumItemView is an image or a video in an album. */
@@ -7752,6 +7773,10 @@ export interface PostItem {
   generated?: Generated;
   /** Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>. */
   on_web?: boolean;
+  /** True for the placeholder of a deleted post that still has comments or album items. It has no author and no content. */
+  deleted?: boolean;
+  /** Whether the placeholder has album items, which Albums.Items returns. */
+  has_album?: boolean;
 }
 
 /**
@@ -7849,7 +7874,7 @@ export interface ThreadItem {
   unread?: number;
   /** The seq in the thread of the last reply that the caller has read. */
   read?: number;
-  /** An excerpt of the root. Only List sets it, and not for the tenant. */
+  /** An excerpt of the root. Only List sets it, and not for the tenant. It has no `type` if the root was deleted. */
   root?: Quote;
   /** Empty unless an app's backend has set it. */
   name?: string;

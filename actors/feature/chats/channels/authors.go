@@ -18,8 +18,10 @@ func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	return nil
 }
 
+// onMessageRevoked keeps the author of a post that every reader has deleted, so that erasure can still find its copies.
 func onMessageRevoked(tx *entity.Tx, revoked *pb.MessageRevoked) error {
-	if key := (pb.UnsignedPostKey{Seq: revoked.Seq}); conversation.HidesMembers(tx) && conversation.UnsignedPosts.Has(tx, key) {
+	key := pb.UnsignedPostKey{Seq: revoked.Seq}
+	if conversation.HidesMembers(tx) && conversation.UnsignedPosts.Has(tx, key) && !conversation.WasDeletedByAll(tx, revoked.Seq) {
 		conversation.UnsignedPosts.Delete(tx, key)
 	}
 	return nil

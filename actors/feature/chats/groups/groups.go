@@ -69,6 +69,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(leave),
 	entity.Command(dissolve),
 	entity.Command(dissolvePage),
+	entity.Backfill(pb.Kind_CONVERSATION, reviewOldData),
 	entity.Command(evict),
 	entity.Command(disbandForTribe),
 	entity.Before(beforeForgetPerson),

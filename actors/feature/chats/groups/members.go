@@ -217,32 +217,6 @@ func exitEvent(tx *entity.Tx, said entity.Message) entity.Message {
 	return said
 }
 
-func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error) {
-	_, me, err := require(tx)
-	if err != nil {
-		return nil, err
-	}
-	if err := conversation.RequireOwner(me); err != nil {
-		return nil, err
-	}
-	disband(tx)
-	reviewInvitations(tx, me)
-	return &pb.DissolveResponse{}, nil
-}
-
-// disband dissolves the conversation immediately, and updates the member rows in batches afterward.
-func disband(tx *entity.Tx) {
-	conversation.Dissolve(tx, &pb.GroupDissolved{})
-	tx.Continue(&pb.DissolvePageRequest{})
-}
-
-func dissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) (*pb.DissolvePageResponse, error) {
-	if last, more := conversation.ClosePage(tx, req.After); more {
-		tx.Continue(&pb.DissolvePageRequest{After: last})
-	}
-	return &pb.DissolvePageResponse{}, nil
-}
-
 // find returns a user's membership, or an error if they are not a current member.
 func find(tx *entity.Tx, user string) (*pb.Member, error) {
 	if them, ok := conversation.Member(tx, user); ok {

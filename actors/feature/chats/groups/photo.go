@@ -25,11 +25,3 @@ func changePhoto(tx *entity.Tx, ref string) error {
 	conversation.RecordActivity(tx, tx.Emit(&pb.GroupPhotoChanged{}), kind, tx.Caller().User)
 	return nil
 }
-
-// forgetPhoto removes the photo if an erased member uploaded it, because their files are erased with them.
-func forgetPhoto(tx *entity.Tx, erased *pb.Member) {
-	if erased != nil && erased.Number == conversation.Of(tx).GetPhotoBy() {
-		conversation.DropPhoto(tx)
-		tx.EmitAnonymous(&pb.GroupPhotoChanged{})
-	}
-}

@@ -18,30 +18,23 @@ const maxSuccessorsScanned = 500
 const maxSuccessorsAsked = 20
 
 // beforeForgetPerson removes an erased user from the conversation. If they are the owner and there is no
-// successor, the conversation is dissolved.
+// successor, the conversation is abandoned.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
 	if conversation.IsManaged(info) {
 		tx.CancelTimer(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
 	}
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
-	forgetPhoto(tx, erased)
 	if _, here := conversation.Member(tx, erased.GetUserId()); !here || info.GetType() == pb.Conversation_DIRECT {
 		return nil
 	}
 	reviewInvitations(tx, erased)
 	if info.Members == 1 {
 		conversation.DeleteDetails(tx)
-	}
-	goesOn := transferOwnership(tx, erased)
-	if (!goesOn || info.Members == 1) && info.Type == pb.Conversation_CHANNEL && conversation.EraseMessages.Of(tx) {
-		// Delete all posts: unsigned posts cannot be attributed to the user, and no admin remains to
-		// delete them.
 		conversation.ClearAdminLog(tx)
-		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	}
-	if !goesOn {
-		disband(tx)
+	if !transferOwnership(tx, erased) {
+		abandon(tx)
 		return nil
 	}
 	tx.EmitLast(exitEvent(tx, &pb.MemberLeft{UserId: erased.UserId}), req.User)

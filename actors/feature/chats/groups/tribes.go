@@ -7,7 +7,7 @@ import (
 )
 
 // evict removes a member as if they had left. If they are the owner and there is no successor, the
-// conversation is dissolved.
+// conversation is abandoned.
 func evict(tx *entity.Tx, req *pb.EvictRequest) (*pb.EvictResponse, error) {
 	row, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if !known {
@@ -26,15 +26,18 @@ func removeAsIfLeft(tx *entity.Tx, m *pb.Member) {
 	if transferOwnership(tx, m) {
 		conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
 	} else {
-		disband(tx)
+		abandon(tx)
 	}
 	reviewInvitations(tx, m)
 }
 
-func disbandForTribe(tx *entity.Tx, _ *pb.DisbandRequest) (*pb.DisbandResponse, error) {
-	if conversation.Of(tx).GetDissolvedAt() == 0 {
-		disband(tx)
+func disbandForTribe(tx *entity.Tx, req *pb.DisbandRequest) (*pb.DisbandResponse, error) {
+	switch info := conversation.Of(tx); {
+	case info.GetDissolvedAt() == 0:
+		disband(tx, &pb.GroupDissolved{Abandoned: req.Abandoned})
 		reviewInvitations(tx, &pb.Member{Role: pb.Role_OWNER})
+	case isUnfinished(info):
+		finishOldDissolution(tx)
 	}
 	return &pb.DisbandResponse{}, nil
 }

@@ -2,7 +2,7 @@
 // each item is a separate row. conversation.AlbumFilter decides who can see an item.
 //
 // albums.go manages albums, items.go manages their items, and queries.go reads both. removal_requests.go
-// hides an image that was reported by a user who appears in it.
+// hides an image that was reported by a user who appears in it. deletion.go cleans up after a deleted post or file.
 package albums
 
 import (
@@ -32,6 +32,8 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	entity.Before(beforeRemoveReported),
 	entity.Before(beforeRemove),
 	entity.Command(sweepPage),
+	entity.Before(beforeScrubFile),
+	entity.Command(scrubPage),
 
 	entity.Query(list),
 	entity.Query(get),
@@ -137,14 +139,16 @@ func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool
 		return album{}, false
 	}
 	post := v.Event(seq)
-	if post == nil || !reader.CanRead(post) {
+	if post == nil || !reader.CanOpen(post) {
 		return album{}, false
 	}
 	return album{row, reader.AlbumFilter(seq), post, reader}, true
 }
 
-// isCreator reports whether the caller created the album and is still a member.
-func (a album) isCreator() bool { return a.post.By != "" && a.post.By == a.reader.Member().GetUserId() }
+// isCreator reports whether the caller created the album, has not deleted it, and is still a member.
+func (a album) isCreator() bool {
+	return !a.IsDeleted && a.post.By != "" && a.post.By == a.reader.Member().GetUserId()
+}
 
 func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse, error) {
 	a, err := find(tx, req.Seq)
@@ -186,50 +190,10 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 	return &pb.ChangeAlbumResponse{}, nil
 }
 
-func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if albums.Has(tx, pb.AlbumSettingsKey{Seq: gone.Seq}) {
-		drop(tx, gone.Seq, gone.Seq)
-	}
-	return nil
-}
-
-func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	for range albums.ScanRange(tx, pb.AlbumSettingsKey{Seq: gone.From}, pb.AlbumSettingsKey{Seq: gone.Through + 1}) {
-		drop(tx, gone.From, gone.Through)
-		break
-	}
-	return nil
-}
-
-// drop deletes the albums with seqs in [from, through]. Their items become unreachable immediately, and
-// later Steps delete them.
-func drop(tx *entity.Tx, from, through uint64) {
-	albums.DeleteRange(tx, pb.AlbumSettingsKey{Seq: from}, pb.AlbumSettingsKey{Seq: through + 1})
-	tx.Continue(&pb.ClearAlbumsRequest{From: from, Through: through})
-}
-
-func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsResponse, error) {
-	var refs []string
-	left := clearBatch
-	for key, entry := range conversation.AlbumEntries.ScanRange(tx, pb.AlbumEntryKey{Seq: req.From}, pb.AlbumEntryKey{Seq: req.Through + 1}) {
-		if albums.Has(tx, pb.AlbumSettingsKey{Seq: key.Seq}) {
-			break // Never delete the items of an album that still exists.
-		}
-		left--
-		if left < 0 {
-			tx.Continue(req)
-			break
-		}
-		refs = append(refs, deleteEntry(tx, key, entry)...)
-	}
-	conversation.ReserveFiles(tx, refs, true)
-	return &pb.ClearAlbumsResponse{}, nil
-}
-
 // check verifies that every album has a post and that its items are consistent.
 func check(v *entity.View, report func(sentence string)) {
 	for key, row := range albums.Scan(v, nil) {
-		if !conversation.MessageExists(v, key.Seq) {
+		if v.Event(key.Seq) == nil {
 			report(fmt.Sprintf("album %d has no post", key.Seq))
 		}
 		for item := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {

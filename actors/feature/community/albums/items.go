@@ -71,7 +71,7 @@ func (a album) mayAdd(v entity.Viewer) error {
 	switch {
 	case me == nil:
 		return errAlbumMembersOnly
-	case !a.Shared && !a.isCreator(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // Moderators bypass blocks only to moderate.
+	case a.IsDeleted, !a.Shared && !a.isCreator(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // Moderators bypass blocks only to moderate.
 		return errAlbumNotShared
 	}
 	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireNotDenied(v, me, pb.Right_SEND))
@@ -276,7 +276,7 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-// sweepPage removes a batch of a banned member's items. A batch never spans albums, so one Step emits one
+// sweepPage removes a batch of the items of a banned member, or of a deleted album's creator. A batch never spans albums, so one Step emits one
 // event.
 func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
 	var refs []string
@@ -284,10 +284,17 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	looked := 0
 	removed := 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
+		if req.OneAlbum && key.Seq != req.Seq {
+			break
+		}
 		looked++
 		if looked > maxItems || removed == clearBatch || removed > 0 && key.Seq != last.Seq {
-			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id}
-			tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // Keyed by member, so repeated bans share one timer.
+			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id, OneAlbum: req.OneAlbum}
+			if req.OneAlbum {
+				tx.Continue(next)
+			} else {
+				tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // Keyed by member, so repeated bans share one timer.
+			}
 			break
 		}
 		last = key

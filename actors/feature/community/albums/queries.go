@@ -104,6 +104,12 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 		Seq: a.post.Seq, Title: conversation.PlainText(a.post.Body.(*pb.MessageSent).Content), By: a.post.By, At: a.post.At,
 		Shared: a.Shared, MayAdd: a.mayAdd(v) == nil, OnWeb: settings.GetOnWeb(),
 	}
+	if a.IsDeleted {
+		view.Deleted = true
+		view.By = ""
+		view.Shared = false
+		view.OnWeb = false
+	}
 	if a.About != 0 && reads(v, a.reader, a.About) {
 		view.About = a.About
 	}

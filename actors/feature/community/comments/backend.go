@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// requireForTenant returns an error unless the conversation is a chat thread whose root still exists.
+// requireForTenant returns an error unless the conversation is a chat thread that has not been deleted.
 func requireForTenant(v entity.Viewer) error {
 	if !conversation.IsChatThread(v) || conversation.Of(v).DissolvedAt != 0 || !v.Caller().IsTenant() {
 		return conversation.ErrThreadNotFound
@@ -79,6 +79,7 @@ func clearThread(tx *entity.Tx, _ *pb.ClearThreadRequest) (*pb.ClearThreadRespon
 	info.Name = ""
 	info.CreatedAt = 0
 	conversation.Info.Put(tx, info)
+	reportIfEmpty(tx)
 	return &pb.ClearThreadResponse{}, nil
 }
 

@@ -2,7 +2,7 @@
 // A thread is a separate conversation. The messages and reactions features write to it, and
 // conversation/threads.go controls access.
 //
-// comments.go opens and closes threads, lists.go maintains the two-level sorted lists, signals.go
+// comments.go opens threads, roots.go ends them, lists.go maintains the two-level sorted lists, signals.go
 // sends live updates, and notices.go notifies authors and mentioned users. threads.go, followers.go and
 // backend.go implement the Threads service, for groups and channels.
 package comments
@@ -22,6 +22,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(threadStarted),
 	entity.Command(review),
 	entity.Command(endPage),
+	entity.Backfill(pb.Kind_CONVERSATION, reportOldEmptyThread),
 	entity.After(onPostChanged),
 	entity.Before(beforeRemove),
 	entity.Before(beforeForgetPerson),
@@ -109,25 +110,6 @@ func create(tx *entity.Tx, parent, root uint64, access *pb.PostAccessResponse) e
 	return nil
 }
 
-// threadStarted records a thread on its parent. If the root was deleted in the meantime, it
-// deletes the thread and its comments instead.
-func threadStarted(tx *entity.Tx, req *pb.ThreadStartedRequest) (*pb.ThreadStartedResponse, error) {
-	switch {
-	case !conversation.MessageExists(tx, req.Seq):
-		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
-	case req.Commented:
-		conversation.Commented.Put(tx, pb.CommentedPostKey{Seq: req.Seq}, &pb.CommentedPost{})
-	default:
-		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
-		if conversation.SupportsChatThreads(tx) && !conversation.Of(tx).HasThreads {
-			info := conversation.Info.Edit(tx)
-			info.HasThreads = true
-			conversation.Info.Put(tx, info)
-		}
-	}
-	return &pb.ThreadStartedResponse{}, nil
-}
-
 func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.ThreadNumber(tx.Self().ID, post)), req)
 }
@@ -138,45 +120,6 @@ func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	}
 	withdrawFromFormerReaders(tx, changed.Seq)
 	return nil
-}
-
-// endThread deletes a post's thread, if there is one. It runs on the tribe or page.
-func endThread(tx *entity.Tx, post uint64) {
-	if key := (pb.DiscussedPostKey{Seq: post}); discussed.Has(tx, key) {
-		discussed.Delete(tx, key)
-		conversation.Commented.Delete(tx, pb.CommentedPostKey{Seq: post})
-		tellThread(tx, post, &pb.ReviewThreadRequest{Gone: true})
-	}
-}
-
-func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, error) {
-	left := deleteBatch
-	for key := range discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
-		left--
-		if left < 0 {
-			tx.Continue(&pb.EndThreadsRequest{From: key.Seq, Through: req.Through})
-			break
-		}
-		endThread(tx, key.Seq)
-	}
-	return &pb.EndThreadsResponse{}, nil
-}
-
-// review makes the gateway recheck the access of the thread's subscribers. If the post was deleted, it
-// also deletes all comments.
-func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadResponse, error) {
-	if !conversation.IsThread(tx) {
-		return &pb.ReviewThreadResponse{}, nil
-	}
-	tx.SignalSubscribers(&pb.AccessChanged{})
-	if !req.Gone {
-		reviewNoticed(tx)
-	} else if conversation.Of(tx).DissolvedAt == 0 {
-		last := tx.Head().Seq
-		conversation.Dissolve(tx, &pb.GroupDissolved{})
-		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: last})
-	}
-	return &pb.ReviewThreadResponse{}, nil
 }
 
 // beforeRemove schedules the deletion of a user's comments when a ban deletes their posts. If the ban
@@ -301,7 +244,10 @@ func onReacted(tx *entity.Tx, change *pb.Reacted) error {
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if conversation.MayHaveThreads(tx) {
-		endThread(tx, gone.Seq)
+		if gone.WithReplies {
+			endThread(tx, gone.Seq)
+		}
+		reviewIfRevoked(tx, gone.Seq)
 		withdraw(tx, gone.Seq)
 	} else if conversation.IsThread(tx) {
 		withdraw(tx, gone.Seq)

@@ -100,6 +100,7 @@ func unindexComment(tx *entity.Tx, seq uint64) {
 	thread.Total--
 	thread.LastReplyAt = lastReplyAt(tx)
 	changed(tx, thread)
+	reportIfEmpty(tx)
 }
 
 // lastReplyAt returns the time of the last remaining comment in Unix milliseconds, or 0 if there is none. A deleted

@@ -105,7 +105,7 @@ func listThreads(v *entity.View, req *pb.ListThreadsRequest) (*pb.ListThreadsRes
 		}
 		scanned++
 		if root, sent, ok := conversation.ThreadRoot(v, me, scope, key.Seq); ok {
-			roots = append(roots, conversation.Quote(v, root, sent))
+			roots = append(roots, quoteRoot(v, root, sent))
 			asks = append(asks, &pb.ThreadStateRequest{ConversationId: v.Self().ID, Seq: key.Seq})
 		}
 	}
@@ -144,10 +144,18 @@ func rootAuthors(v *entity.View, req *pb.RootAuthorsRequest) (*pb.RootAuthorsRes
 	return resp, nil
 }
 
+// quoteRoot returns an excerpt of a root, which is empty for a placeholder.
+func quoteRoot(v *entity.View, root *entity.Event, sent *pb.MessageSent) *pb.Quote {
+	if sent.Revoked {
+		return &pb.Quote{ConversationId: v.Self().ID, Seq: root.Seq, At: v.EventTime(root).UnixMilli()}
+	}
+	return conversation.Quote(v, root, sent)
+}
+
 // announceThread runs on the group or channel.
 func announceThread(tx *entity.Tx, req *pb.AnnounceThreadRequest) (*pb.AnnounceThreadResponse, error) {
 	change := req.GetChange()
-	if !conversation.MessageExists(tx, change.GetSeq()) {
+	if tx.Event(change.GetSeq()) == nil {
 		return &pb.AnnounceThreadResponse{}, nil
 	}
 	if req.OnlyCaller {

@@ -271,5 +271,6 @@ func (p *recommender) addPost(l *candidateSource, tribe *pb.DiscoveryItem) {
 
 // latestPosts returns at most one post.
 func (p *recommender) latestPosts(tribe *pb.DiscoveryItem) []*pb.PostItem {
-	return entity.AskOptional[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}).GetPosts()
+	latest := entity.AskOptional[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1})
+	return slices.DeleteFunc(slices.Clone(latest.GetPosts()), (*pb.PostItem).GetDeleted)
 }

@@ -83,9 +83,13 @@ func load(v *entity.View, resp *pb.ListFeedResponse, page []position) {
 	}
 }
 
-// postAt returns nil if the post is hidden or damaged, which should not fail the whole feed.
+// postAt returns nil if the post is hidden, deleted or damaged, which should not fail the whole feed.
 func postAt(v *entity.View, p position) *pb.PostItem {
-	return entity.AskOptional[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: p.source, Seq: p.seq}).GetPost()
+	post := entity.AskOptional[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: p.source, Seq: p.seq}).GetPost()
+	if post.GetDeleted() {
+		return nil
+	}
+	return post
 }
 
 // placeOf returns nil if the user has just left the source.

@@ -42,7 +42,7 @@ func fitAlbumsAfter(tx *entity.Tx, about, after uint64) {
 		}
 		scanned++
 		after = key.Seq
-		if album.About == about && conversation.MessageExists(tx, key.Seq) {
+		if album.About == about {
 			related = append(related, key.Seq)
 		}
 	}

@@ -117,7 +117,7 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 	}
 	for key := range conversation.PostSettings.Scan(v, nil) {
-		if !conversation.MessageExists(v, key.Seq) {
+		if v.Event(key.Seq) == nil {
 			report(fmt.Sprintf("settings exist for missing post %d", key.Seq))
 		}
 	}

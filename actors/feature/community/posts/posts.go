@@ -89,9 +89,9 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, posts iter.Seq2[uint64, *entity.Event], limit, most int) {
 	var page []*entity.Event
 	looked, bytes := 0, 0
-	for seq, post := range entity.ReadAhead(v, posts, limit, most, func(_ uint64, post *entity.Event) { reader.CanRead(post) }) {
+	for seq, post := range entity.ReadAhead(v, posts, limit, most, func(_ uint64, post *entity.Event) { reader.CanOpen(post) }) {
 		looked++
-		if looked <= most && !reader.CanRead(post) {
+		if looked <= most && !reader.CanOpen(post) {
 			continue // Even on a full page, or the cursor would reveal a hidden post's hashtag.
 		}
 		if looked > most || len(page) == limit {
@@ -162,7 +162,7 @@ func postAt(v *entity.View, seq uint64) *entity.Event {
 }
 
 func get(v *entity.View, req *pb.GetPostRequest) (*pb.GetPostResponse, error) {
-	post, _, err := conversation.Post(v, req.Seq)
+	post, _, err := conversation.PostOrPlaceholder(v, req.Seq)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +179,13 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		Readers: &pb.Readers{Kind: cmp.Or(row.GetKind(), pb.Readers_MEMBERS)}, CommentsClosed: row.GetCommentsClosed(), PageOf: info.PageOf,
 		Forwarded: sent.Forwarded, Generated: sent.Generated,
 	}
-	if post.By == v.Caller().User && !inheritsReaders(v, post) {
+	if sent.Revoked {
+		item.By = ""
+		item.Deleted = true
+		item.HasAlbum = conversation.HasAlbumItems(v, post.Seq)
+		item.CommentsClosed = true
+	}
+	if item.By != "" && item.By == v.Caller().User && !inheritsReaders(v, post) {
 		for _, number := range row.GetChosen() {
 			if id := conversation.Name(v, number); id != "" {
 				item.Readers.UserIds = append(item.Readers.UserIds, id)
@@ -187,7 +193,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		}
 	}
 	if reader.Member() != nil {
-		author, _ := conversation.Member(v, post.By)
+		author, _ := conversation.Member(v, item.By)
 		item.Role = author.GetRole()
 	} else if !reader.CanVisit() {
 		return item // An author who has left can read their post, but not its live counts.
@@ -195,7 +201,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 	me, _ := conversation.Member(v, v.Caller().User)
 	item.Tribe = info.Name
 	item.Views = viewsOf(v, post.Seq)
-	item.OnWeb = conversation.IsOnPublicPage(v, post)
+	item.OnWeb = !item.Deleted && conversation.IsOnPublicPage(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
 	summary := &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq, Access: readAccess(v, reader, post, row)}
 	thread := entity.AskOptional[*pb.ThreadSummaryResponse](v, summary) // Show the post even if its thread is damaged.
@@ -224,12 +230,10 @@ func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	return retag(tx, change.Seq, sent.GetContent())
 }
 
+// onMessageRevoked keeps the post's settings. They are the audience of its comments, including one that is in flight.
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if !conversation.HasPosts(tx) {
 		return nil
-	}
-	if key := (pb.PostSettingsKey{Seq: gone.Seq}); conversation.PostSettings.Has(tx, key) {
-		conversation.PostSettings.Delete(tx, key)
 	}
 	if key := (pb.PostViewersKey{Seq: gone.Seq}); viewers.Has(tx, key) {
 		viewers.Delete(tx, key)

@@ -190,7 +190,7 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
 		return &pb.PostAccessResponse{Reads: true, Member: true}, nil
 	}
-	if post == nil || !reader.CanRead(post) {
+	if post == nil || !reader.CanOpen(post) {
 		return &pb.PostAccessResponse{}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
@@ -206,7 +206,7 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 		resp.CommentError = errCannotComment.Proto()
 	}
 	rights := all & conversation.NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
-	if me != nil && post.By == req.UserId {
+	if me != nil && post.By == req.UserId && conversation.MessageExists(v, req.Seq) {
 		rights |= conversation.NewRights(pb.Right_DELETE_MESSAGES)
 	}
 	if conversation.RequireCommenter(resp) == nil {
@@ -229,6 +229,9 @@ func readAccess(v *entity.View, reader *conversation.Reader, post *entity.Event,
 		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: conversation.Can(v, me, pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: info.Members, Closed: row.GetCommentsClosed(), Page: info.Type == pb.Conversation_PAGE,
 		Widened: row.GetWidened(), Restricted: row.GetKind() > pb.Readers_MEMBERS,
+	}
+	if post.Body.(*pb.MessageSent).Revoked {
+		resp.Closed = true
 	}
 	if resp.Moderates && resp.Restricted { // Making a minor a moderator must not expose them to strangers.
 		status := entity.AskOptional[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: me.UserId, Towards: post.By})

@@ -131,7 +131,7 @@ func beforeDissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
 }
 
 // onGroupDissolved cleans up after a tribe or one of its groups is dissolved, whatever the cause.
-func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
+func onGroupDissolved(tx *entity.Tx, said *pb.GroupDissolved) error {
 	if inTribe(tx) {
 		tell(tx, conversation.Of(tx).ParentId, &pb.AttachTribeGroupRequest{GroupId: tx.Self().ID, Ended: true})
 	}
@@ -147,11 +147,10 @@ func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	conversation.Info.Put(tx, info)
 	tx.CancelTimer(nil, &pb.TribeGraceEndsRequest{})
 	for key := range groups.Scan(tx, nil) {
-		tell(tx, key.Conversation, &pb.DisbandRequest{})
+		tell(tx, key.Conversation, &pb.DisbandRequest{Abandoned: said.Abandoned})
 	}
 	groups.DeleteAll(tx, nil)
 	recordRows.DeleteAll(tx, nil)
 	recordPlaces.DeleteAll(tx, nil)
-	tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	return nil
 }

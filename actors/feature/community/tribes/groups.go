@@ -57,7 +57,7 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 func memberStatus(v *entity.View, req *pb.TribeMemberStatusRequest) (*pb.TribeMemberStatusResponse, error) {
 	m, here := conversation.Member(v, req.UserId)
 	if !here {
-		return &pb.TribeMemberStatusResponse{}, nil
+		return &pb.TribeMemberStatusResponse{Dissolved: conversation.Of(v).GetDissolvedAt() != 0}, nil
 	}
 	return &pb.TribeMemberStatusResponse{
 		Role:      m.Role,

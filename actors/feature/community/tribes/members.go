@@ -104,7 +104,7 @@ func onMemberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
 // decremented.
 func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	if info := conversation.Of(tx); info.Members == 1 && (isTribe(tx) || info.ParentId != 0) {
-		tx.Continue(&pb.DisbandRequest{})
+		tx.Continue(&pb.DisbandRequest{Abandoned: true})
 	}
 	if !isTribe(tx) {
 		return
@@ -230,7 +230,7 @@ func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRe
 	}
 }
 
-// beforeForgetPerson deletes an erased user's records and cover image. It runs after the hook in
+// beforeForgetPerson deletes an erased user's records. It runs after the hook in
 // package groups, which handles their departure.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	m, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
@@ -239,11 +239,6 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	}
 	dropRecords(tx, m.Number, 0)
 	tx.CancelTimer(recordsTimer(m.Number), &pb.ExpireTribeRecordsRequest{})
-	if t := conversation.Tribes.Edit(tx); t.CoverBy == m.Number {
-		dropCover(tx, t)
-		conversation.Tribes.Put(tx, t)
-		tx.EmitAnonymous(&pb.TribeChanged{})
-	}
 	return nil
 }
 

@@ -20,6 +20,7 @@ var Feature = entity.Feature{Name: "vault", Parts: []entity.Part{
 	entity.Query(list),
 	entity.Command(deleteItem),
 	entity.Command(expire),
+	entity.Define("vault", user.FileHolder(countReferences)),
 	entity.Before(beforeSetIdentity),
 }, SimHints: entity.SimHints{Values: map[string][]string{"name": {"link", "backup"}, "version": {"0"}, "ref": {""}}}}
 
@@ -165,6 +166,15 @@ func drop(tx *entity.Tx, key pb.VaultItemKey, item *pb.VaultItem) {
 	moveFileReference(tx, item.Ref, "")
 	items.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireVaultItemRequest{})
+}
+
+func countReferences(v entity.Viewer, _ uint64, ref string) (n uint32) {
+	for _, item := range items.Scan(v, nil) {
+		if item.Ref == ref {
+			n++
+		}
+	}
+	return n
 }
 
 // moveFileReference moves an item's reference from one of the user's files to another. Either ref may be

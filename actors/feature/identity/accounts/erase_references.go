@@ -7,13 +7,9 @@ import (
 	"kith/actors/user"
 )
 
-const (
-	// messagesBatch is the number of events that one Step scans for an erased user's messages. It fits
-	// within the lowest Step limits that a policy can set.
-	messagesBatch = 1000
-	// scrubBatch is the number of events that one Step decodes to find names in them.
-	scrubBatch = 250
-)
+// messagesBatch is the number of events that one Step scans for an erased user's messages. It fits
+// within the lowest Step limits that a policy can set.
+const messagesBatch = 1000
 
 // forget runs on each conversation that may store data about an erased user. Other features' hooks have
 // already ended the user's membership.
@@ -25,13 +21,20 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 		switch {
 		case conversation.AllMembersErased(tx):
 			tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
-		case conversation.EraseMessages.Of(tx) && from <= through:
+		case conversation.ErasesMessagesOf(tx, m.UserId) && from <= through:
 			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through})
 		case conversation.HasPosts(tx) && from <= through:
 			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through, OnlyRestricted: true})
 		}
 	}
-	if next := tx.ErasePerson(who, req.After); next != nil {
+	var files []string
+	next := tx.ErasePerson(who, req.After, func(row entity.Message) {
+		if entry, ok := row.(*pb.AlbumEntry); ok {
+			files = append(files, conversation.Files(conversation.ContentOf(entry.Item))...)
+		}
+	})
+	conversation.ReserveFiles(tx, files, true)
+	if next != nil {
 		tx.Continue(&pb.ForgetPersonRequest{User: req.User, Member: who.Member, After: next})
 	}
 	return &pb.ForgetPersonResponse{}, nil
@@ -42,7 +45,7 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMessagesResponse, error) {
 	through := min(req.Through, req.From+messagesBatch-1)
 	if req.Member == 0 {
-		through = scrubNames(tx, req.From, through)
+		through = conversation.ScrubNames(tx, req.From, through)
 		conversation.Expire(tx, req.From, through)
 	} else {
 		through = revoke(tx, req, through)
@@ -51,44 +54,6 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 		tx.Continue(&pb.ForgetMessagesRequest{Member: req.Member, From: through + 1, Through: req.Through, OnlyRestricted: req.OnlyRestricted})
 	}
 	return &pb.ForgetMessagesResponse{}, nil
-}
-
-// scrubNames removes the conversation's former names and announcements from a range of its log, if its
-// current name has been cleared. It returns the last seq processed.
-func scrubNames(tx *entity.Tx, from, through uint64) uint64 {
-	if info := conversation.Of(tx); info.GetName() != "" || info.GetType() == pb.Conversation_DIRECT {
-		return through
-	}
-	through = min(through, from+scrubBatch-1)
-	var seqs []uint64
-	var bodies []entity.Message
-	tx.Events(from, through, false, func(e *entity.Event) bool {
-		if body := withoutName(e); body != nil {
-			seqs = append(seqs, e.Seq)
-			bodies = append(bodies, body)
-		}
-		if len(seqs) == conversation.RevokeBatch {
-			through = e.Seq
-		}
-		return len(seqs) < conversation.RevokeBatch
-	})
-	for i, seq := range seqs {
-		tx.Rewrite(seq, bodies[i])
-	}
-	return through
-}
-
-// withoutName returns e's body without the conversation's name, or nil if the event has no name.
-func withoutName(e *entity.Event) entity.Message {
-	switch body := e.Body.(type) {
-	case *pb.GroupCreated, *pb.ChannelCreated, *pb.TribeFounded:
-		return body.ProtoReflect().New().Interface().(entity.Message)
-	case *pb.GroupChanged:
-		body = body.CloneVT()
-		body.Name, body.Announcement = "", ""
-		return body
-	}
-	return nil
 }
 
 // revoke revokes a member's messages in a range, and returns the last seq processed.

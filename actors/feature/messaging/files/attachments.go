@@ -31,7 +31,7 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 		return nil
 	}
 	seq := tx.Head().Message
-	row := &pb.MessageFiles{Refs: refs}
+	row := &pb.MessageFiles{Refs: refs, Lent: message.Content.GetSticker() != nil && isForeign(tx, refs, tx.Caller().User)}
 	if message.Content.GetImage().GetOnce() {
 		if err := beginOnce(tx, seq, row); err != nil {
 			return err
@@ -41,11 +41,17 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	return nil
 }
 
-func onImported(tx *entity.Tx, message *pb.MessageSent, _ *pb.ImportMessage) bool {
+func onImported(tx *entity.Tx, message *pb.MessageSent, source *pb.ImportMessage) bool {
 	if refs := conversation.Files(message.Content); len(refs) > 0 {
-		attach(tx, tx.Head().Message, &pb.MessageFiles{Refs: refs})
+		attach(tx, tx.Head().Message, &pb.MessageFiles{Refs: refs, Lent: source.Author != nil && isForeign(tx, refs, source.Author.UserId)})
 	}
 	return true
+}
+
+// isForeign reports whether a user other than author uploaded the first of refs.
+func isForeign(v entity.Viewer, refs []string, author string) bool {
+	owner, _ := parseRef(v, refs[0])
+	return owner != entity.UserNumber(v.Self().Tenant, author)
 }
 
 func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
@@ -61,14 +67,14 @@ func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 		detach(tx, change.Seq, old)
 	default:
 		attach(tx, change.Seq, &pb.MessageFiles{Refs: refs}) // Attach first, so that a kept file never has zero references.
-		tellOwners(tx, old.GetRefs(), true)
+		tellOwners(tx, old, true)
 	}
 	return nil
 }
 
 func attach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 	attached.Put(tx, pb.MessageFilesKey{Seq: seq}, row)
-	for _, owner := range tellOwners(tx, row.Refs, false) {
+	for _, owner := range tellOwners(tx, row, false) {
 		if key := (pb.FileSenderKey{User: owner}); !senders.Has(tx, key) {
 			senders.Put(tx, key, &pb.FileSender{})
 			if owner != tx.Caller().Number { // Erasure finds the sender's own conversations through their dialogs.
@@ -79,7 +85,7 @@ func attach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 }
 
 // copied runs on a file's owner and records a conversation that holds a copy. If the owner is already
-// erased, it erases the copy instead.
+// erased, it makes that conversation forget them instead.
 func copied(tx *entity.Tx, req *pb.FileCopiedRequest) (*pb.FileCopiedResponse, error) {
 	if there := entity.Conversation(tx.Self().Tenant, req.ConversationId); user.Accounts.Has(tx) {
 		user.AddDataLocation(tx, there)
@@ -96,7 +102,7 @@ func userOf(v entity.Viewer, number uint64) entity.Ref {
 func detach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 	attached.Delete(tx, pb.MessageFilesKey{Seq: seq})
 	if !row.Closed && !tx.Mutant(mutant.FileKept) {
-		tellOwners(tx, row.Refs, true)
+		tellOwners(tx, row, true)
 	}
 	if row.Until != 0 {
 		endOnce(tx, seq)
@@ -105,10 +111,10 @@ func detach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 
 // tellOwners tells the owner of each file to add a reference, or to release one if ended is true. It
 // returns the owners' user numbers.
-func tellOwners(tx *entity.Tx, refs []string, ended bool) (owners []uint64) {
-	for _, ref := range refs {
+func tellOwners(tx *entity.Tx, row *pb.MessageFiles, ended bool) (owners []uint64) {
+	for _, ref := range row.GetRefs() {
 		if owner, id := parseRef(tx, ref); owner != 0 {
-			tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: ended})
+			tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: ended, Lent: row.Lent})
 			owners = append(owners, owner)
 		}
 	}
@@ -127,7 +133,7 @@ func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesRespon
 		tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: req.Ended, Cover: true})
 	}
 	n := min(len(req.Refs), filesBatch)
-	tellOwners(tx, req.Refs[:n], req.Ended)
+	tellOwners(tx, &pb.MessageFiles{Refs: req.Refs[:n]}, req.Ended)
 	conversation.ReserveFiles(tx, req.Refs[n:], req.Ended)
 	return &pb.ReserveFilesResponse{}, nil
 }
@@ -161,13 +167,14 @@ func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageRespons
 	return &pb.DetachPageResponse{}, nil
 }
 
-// beforeForgetPerson starts revoking the messages that contain an erased user's files. This happens even
-// if the user's other messages are kept, because each holds a blurred preview, a file name and a ref that
-// identifies the owner.
+// beforeForgetPerson starts revoking the messages in which an erased user sent their own files. This happens even
+// if the user's other messages are kept, because a photo or a voice cannot be anonymized.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if key := (pb.FileSenderKey{User: req.User}); senders.Has(tx, key) {
 		senders.Delete(tx, key)
-		tx.Continue(&pb.ForgetFilesPageRequest{User: req.User})
+		if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && !entity.IsBot(m.UserId) {
+			tx.Continue(&pb.ForgetFilesPageRequest{User: req.User})
+		}
 	}
 	return nil
 }
@@ -178,7 +185,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 	for key, row := range attached.ScanAfter(tx, nil, pb.MessageFilesKey{Seq: req.After}) {
 		if ownedBy(tx, row, req.User) {
 			owned++
-			if !isImportedFromOther(tx, key.Seq, req.User) {
+			if isUploadersOwn(tx, key.Seq) {
 				theirs = append(theirs, key.Seq)
 			}
 		}
@@ -194,18 +201,21 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 	return &pb.ForgetFilesPageResponse{}, nil
 }
 
-// isImportedFromOther reports whether a message was imported, and written by someone other than its importer. Such a
-// message outlives its importer's files.
-func isImportedFromOther(tx *entity.Tx, seq, importer uint64) bool {
+// isUploadersOwn reports whether a message with an erased user's file is that user's own. A forwarded copy is not,
+// because it follows its original.
+func isUploadersOwn(tx *entity.Tx, seq uint64) bool {
 	event := tx.Event(seq)
-	if event == nil { // The message has expired, and its files are not detached yet.
+	if event == nil || event.By != "" { // The message has expired, or its author still has an account.
 		return false
 	}
 	sent, _ := event.Body.(*pb.MessageSent)
-	if sent.GetImported() == nil {
+	if sent.GetForwarded() != nil || sent.GetContent().GetSticker().GetPack() != "" || sent.GetImported().GetAuthor() != 0 {
 		return false
 	}
-	return sent.Imported.Author != 0 || event.By != "" && tx.Person(event.By).Number != importer
+	if post, ok := conversation.UnsignedPosts.Get(tx, pb.UnsignedPostKey{Seq: seq}); ok {
+		return conversation.Name(tx, post.Author) == ""
+	}
+	return sent.GetImported() == nil || !conversation.HidesMembers(tx)
 }
 
 func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse, error) {

@@ -25,7 +25,9 @@ var evidenceCharges = entity.TableBy[pb.EvidenceChargeKey]()
 // shareOwn waits for a pending scan, so that reviewers never receive a file that the scanner rejects.
 func shareOwn(tx *entity.Tx, req *pb.ShareOwnFileRequest) (*pb.ShareFileResponse, error) {
 	switch id, f, err := own(tx, req.Ref); {
-	case err != nil || f.Content == "": // The file was deleted or rejected before the report.
+	case err != nil:
+		tx.Tell(orphanShardOf(tx, req.Ref), &pb.ShareOrphanRequest{CaseId: req.CaseId, Ref: req.Ref})
+	case f.Content == "": // The file was rejected before the report.
 	case awaitsScan(tx, f):
 		tx.TellAtAnonymous(fmt.Append(nil, id, req.CaseId), tx.Now().Add(rescanDelay(tx, f)), req)
 	default:
@@ -133,14 +135,12 @@ func findEvidence(v *entity.View, req *pb.FindEvidenceFileRequest) (*pb.LocateFi
 		owner, id := parseRef(v, req.Ref)
 		return entity.Ask[*pb.LocateFileResponse](v, &pb.FindFileRequest{Owner: owner, Id: id})
 	}
-	index, err := entity.Ask[*pb.GetBlobResponse](v, &pb.GetBlobRequest{Shard: pb.BlobIndexShard(f.Content), Content: f.Content})
-	switch {
-	case err != nil:
+	found, err := locateContent(v, f.Content, f.Metadata)
+	if err != nil {
 		return nil, err
-	case index.Object == "":
-		return nil, errFileDeleted
 	}
-	return &pb.LocateFileResponse{Object: index.Object, Key: index.Key, Metadata: f.Metadata, Name: content.GetFile().GetName()}, nil
+	found.Name = content.GetFile().GetName()
+	return found, nil
 }
 
 // readableEvidence returns evidence or an attachment that contains the file, and that Cases.Get shows to the caller.

@@ -8,7 +8,8 @@
 //   - The blob index deduplicates content and discards unreferenced objects (blob_index.go).
 //
 // The attachments of encrypted chats have no conversation (encrypted_files.go). A case keeps reported
-// files independently of their owner (evidence.go). quotas.go counts the bytes of each account and tenant.
+// files independently of their owner (evidence.go), and the blob index keeps those that outlive their owner's account
+// (orphans.go). quotas.go counts the bytes of each account and tenant.
 package files
 
 import (
@@ -51,6 +52,17 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Before(beforePutVaultItem),
 	entity.Before(beforeEraseAccountPage),
 	entity.Verify(pb.Kind_USER, checkOwn),
+
+	entity.Command(announceDeleted),
+	entity.Command(scrub),
+
+	entity.Command(keepOrphan),
+	entity.Command(useOrphan),
+	entity.Command(expireOrphan),
+	entity.OnChange(conversation.FileTTL, pb.Kind_NAME, reviewOrphans),
+	entity.Command(reviewOrphansPage),
+	entity.Command(shareOrphan),
+	entity.Query(findOrphan),
 
 	entity.Query(usage),
 	entity.Command(chargeOwner),

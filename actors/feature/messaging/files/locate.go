@@ -72,7 +72,7 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 	switch {
 	case err != nil:
 		return nil, err
-	case message.Revoked:
+	case message.Revoked && !conversation.InAlbum(v, req.Seq, req.Ref):
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	case !slices.Contains(conversation.Files(message.Content), req.Ref) && !conversation.InAlbum(v, req.Seq, req.Ref):
 		return nil, errFileNotFound
@@ -91,8 +91,8 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 	f, ok := user.Files.Get(v, pb.OwnFileKey{Id: req.Id})
 	mine := v.Caller().Number == req.Owner
 	switch {
-	case !ok || user.IsErased(v):
-		return nil, errFileDeleted
+	case !ok:
+		return locateOrphan(v, refOf(v, req.Owner, req.Id))
 	case f.State == pb.OwnFile_UPLOADING:
 		return nil, errUploadIncomplete
 	case f.State == pb.OwnFile_REFUSED:

@@ -115,8 +115,13 @@ func objectBytes(f *pb.FileMetadata) uint64 {
 
 // drop deletes a file and releases its object, quota and timer.
 func drop(tx *entity.Tx, id uint64, f *pb.OwnFile) {
-	key := pb.OwnFileKey{Id: id}
 	discard(tx, id, f)
+	forget(tx, id, f)
+}
+
+// forget is like drop, but keeps the file's object.
+func forget(tx *entity.Tx, id uint64, f *pb.OwnFile) {
+	key := pb.OwnFileKey{Id: id}
 	count(tx, f, nil)
 	user.Files.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFileRequest{})
@@ -176,8 +181,12 @@ func deleteOwn(tx *entity.Tx, req *pb.DeleteFileRequest) (*pb.DeleteFileResponse
 		return nil, err
 	case avatar(tx) == req.Ref:
 		return nil, errFileIsProfilePhoto
+	case f.Lent > 0 && !tx.IsTell(): // A takedown arrives as a tell.
+		return nil, errFileUsedByOthers
 	case f.State == pb.OwnFile_UPLOADING:
 		refundUpload(tx, f.Length, f.Received)
+	case f.Uses > 0:
+		tx.Continue(&pb.AnnounceDeletedFileRequest{Ref: req.Ref})
 	}
 	drop(tx, id, f)
 	return &pb.DeleteFileResponse{}, nil
@@ -220,18 +229,17 @@ func usable(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 	key := pb.OwnFileKey{Id: req.Id}
 	if !user.Files.Has(tx, key) {
+		ref := refOf(tx, tx.Self().ID, req.Id)
+		tx.Tell(orphanShardOf(tx, ref), &pb.UseOrphanRequest{Ref: ref, Ended: req.Ended, Cover: req.Cover})
 		return &pb.UseFileResponse{}, nil
 	}
-	counted := func(n uint32) uint32 {
-		if req.Ended {
-			return n - min(1, n)
-		}
-		return n + 1
-	}
 	f := user.Files.Edit(tx, key)
-	f.Uses = counted(f.Uses)
+	f.Uses = recount(f.Uses, req.Ended)
 	if req.Cover {
-		f.Covers = counted(f.Covers)
+		f.Covers = recount(f.Covers, req.Ended)
+	}
+	if req.Lent {
+		f.Lent = recount(f.Lent, req.Ended)
 	}
 	f.Closing = f.Uses == 0
 	if f.Closing {
@@ -239,6 +247,14 @@ func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 	}
 	put(tx, req.Id, f)
 	return &pb.UseFileResponse{}, nil
+}
+
+// recount adds a reference to n, or removes one if ended is true.
+func recount(n uint32, ended bool) uint32 {
+	if ended {
+		return n - min(1, n)
+	}
+	return n + 1
 }
 
 func expire(tx *entity.Tx, req *pb.ExpireFileRequest) (*pb.ExpireFileResponse, error) {
@@ -321,28 +337,29 @@ func beforePutVaultItem(tx *entity.Tx, req *pb.PutVaultItemRequest) (err error) 
 	return err
 }
 
-// beforeEraseAccountPage deletes one batch of an erased user's files. Erasure continues until none are
+// beforeEraseAccountPage removes one batch of an erased user's files. Erasure continues until none are
 // left.
 func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
 	if user.IsErased(tx) {
-		dropBatch(tx, "")
+		dropBatch(tx, "", dropOrOrphan)
 	}
 	return nil
 }
 
 func purge(tx *entity.Tx, _ *pb.PurgeFilesRequest) (*pb.PurgeFilesResponse, error) {
-	return dropBatch(tx, avatar(tx)), nil
+	return dropBatch(tx, avatar(tx), drop), nil
 }
 
 // dropBatch deletes up to PurgeBatch of the user's files and encrypted files, except the file with the ref keep.
-func dropBatch(tx *entity.Tx, keep string) *pb.PurgeFilesResponse {
+// It calls remove for each file that is not encrypted.
+func dropBatch(tx *entity.Tx, keep string, remove func(*entity.Tx, uint64, *pb.OwnFile)) *pb.PurgeFilesResponse {
 	dropped := &pb.PurgeFilesResponse{}
 	_, keptID := parseRef(tx, keep)
 	for key, f := range user.Files.Scan(tx, nil) {
 		if key.Id == keptID {
 			continue
 		}
-		drop(tx, key.Id, f)
+		remove(tx, key.Id, f)
 		dropped.Files++
 		dropped.Bytes += weight(f)
 		if dropped.Files == PurgeBatch {

@@ -131,7 +131,7 @@ func closeOnce(tx *entity.Tx, req *pb.CloseOnceRequest) (*pb.CloseOnceResponse, 
 		closeAt(tx, req.Seq, row, tx.Now().Add(min(wait, viewOnceTTL.Of(tx))))
 	} else {
 		row.Closed = true
-		tellOwners(tx, row.Refs, true)
+		tellOwners(tx, row, true)
 	}
 	attached.Put(tx, key, row)
 	return &pb.CloseOnceResponse{}, nil

@@ -289,13 +289,21 @@ func revokeCopies(tx *entity.Tx, req *pb.RevokeCopiesRequest) (*pb.RevokeCopiesR
 		case !req.OnlyName:
 			conversation.RevokeAsServer(tx, seq)
 		case conversation.MessageExists(tx, seq):
-			if sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT(); sent.Forwarded != nil { // nil for reused files
-				sent.Forwarded.By = ""
-				tx.Rewrite(seq, sent)
-			}
+			anonymizeCopy(tx, seq)
 		}
 	}
 	return &pb.RevokeCopiesResponse{}, nil
+}
+
+// anonymizeCopy removes an erased author's name from a copy. Like its original, a copy with the author's files is revoked.
+func anonymizeCopy(tx *entity.Tx, seq uint64) {
+	switch sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT(); {
+	case len(conversation.Files(sent.Content)) > 0 && sent.Content.GetSticker() == nil && !entity.IsBot(sent.Forwarded.GetBy()):
+		conversation.RevokeAsServer(tx, seq)
+	case sent.Forwarded != nil: // nil for reused files
+		sent.Forwarded.By = ""
+		tx.Rewrite(seq, sent)
+	}
 }
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
@@ -359,28 +367,38 @@ func revokeCopiesPage(tx *entity.Tx, req *pb.RevokeCopiesPageRequest) (*pb.Revok
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
 		if copies.Any(tx, nil) {
-			tx.Continue(&pb.EraseCopiesPageRequest{Member: m.Number})
+			tx.Continue(&pb.EraseCopiesPageRequest{Member: m.Number, IsBot: entity.IsBot(m.UserId)})
 		}
 	}
 	return nil
 }
 
 func eraseCopiesPage(tx *entity.Tx, req *pb.EraseCopiesPageRequest) (*pb.EraseCopiesPageResponse, error) {
+	erases := conversation.EraseMessages.Of(tx) && !req.IsBot
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
-		if theirs, _ := tx.MessagesBy(req.Member, key.Seq, key.Seq, 1); theirs != nil {
+		if isWrittenBy(tx, req.Member, key.Seq) {
 			found = append(found, row.Copies...)
-			if conversation.EraseMessages.Of(tx) {
+			if erases {
 				copies.Delete(tx, key) // Avoid retracting the copies again when the original is revoked.
 			}
 		}
 		looked++
 		if looked == scanBatch || len(found) >= revokeCopiesBatch {
-			tx.Continue(&pb.EraseCopiesPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
+			tx.Continue(&pb.EraseCopiesPageRequest{Member: req.Member, Seq: key.Seq, User: key.User, IsBot: req.IsBot})
 			break
 		}
 	}
-	retractCopies(tx, found, !conversation.EraseMessages.Of(tx))
+	retractCopies(tx, found, !erases)
 	return &pb.EraseCopiesPageResponse{}, nil
+}
+
+// isWrittenBy reports whether a member wrote the message at seq, even as a channel's unsigned post.
+func isWrittenBy(tx *entity.Tx, member uint32, seq uint64) bool {
+	if post, ok := conversation.UnsignedPosts.Get(tx, pb.UnsignedPostKey{Seq: seq}); ok {
+		return post.Author == member
+	}
+	theirs, _ := tx.MessagesBy(member, seq, seq, 1)
+	return theirs != nil
 }

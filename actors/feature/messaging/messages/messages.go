@@ -25,6 +25,8 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Command(deleteForMe),
 	entity.Command(clearHistory),
 	entity.Command(eraseClearedPage),
+	entity.Command(eraseUnreadable),
+	entity.Command(purgePage),
 	entity.Query(history),
 	entity.Query(export),
 	entity.Query(limits),
@@ -164,14 +166,25 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 	if err != nil {
 		return nil, err
 	}
+	if conversation.IsDeleted(tx) {
+		return &pb.RevokeResponse{}, revokeRemainingCopies(tx, req.Seq)
+	}
 	message, sent, err := conversation.Message(tx, req.Seq)
+	if err != nil && req.WithReplies && conversation.HasPosts(tx) {
+		message, sent, err = conversation.PostOrPlaceholder(tx, req.Seq)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if err := mayRevoke(tx, member, message); err != nil {
 		return nil, err
 	}
-	if sent.Revoked {
+	if req.WithReplies {
+		if err := conversation.RequireRight(tx, member, pb.Right_DELETE_MESSAGES); err != nil {
+			return nil, err
+		}
+	}
+	if sent.Revoked && !(req.WithReplies && conversation.IsPlaceholder(tx, message)) {
 		return &pb.RevokeResponse{}, nil
 	}
 	if req.EnforceWindow && tx.Caller().IsTenant() {
@@ -181,7 +194,7 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 	}
 	conversation.AuditMessage(tx, message, sent, nil)
 	tx.Rewrite(req.Seq, &pb.MessageSent{Revoked: true})
-	return &pb.RevokeResponse{Seq: tx.Emit(&pb.MessageRevoked{Seq: req.Seq})}, nil
+	return &pb.RevokeResponse{Seq: tx.Emit(&pb.MessageRevoked{Seq: req.Seq, WithReplies: req.WithReplies})}, nil
 }
 
 // requireRevoker also accepts former members of a group or channel, so that removing a member cannot stop
@@ -247,6 +260,7 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 	}
 	if len(deleted.Seqs) > 0 {
 		conversation.RecordHidden(tx, reader, deleted.Seqs)
+		conversation.ReviewReaders(tx)
 		// Notify the caller's other devices through the caller's own log, because other members can read
 		// the conversation's log.
 		tx.Tell(tx.Caller().Ref(), deleted)

@@ -169,8 +169,11 @@ func threadRange(req *pb.SearchPartRequest, end uint64) (first uint64, count int
 }
 
 func isReadable(v *entity.View, scope entity.ReadScope, post uint64) bool {
-	_, sent, err := conversation.MessageWithin(v, post, scope)
-	return err == nil && !sent.Revoked
+	root, sent, err := conversation.MessageWithin(v, post, scope)
+	if (err != nil || sent.Revoked) && conversation.HasPosts(v) {
+		root, sent, err = conversation.PostOrPlaceholder(v, post)
+	}
+	return err == nil && (!sent.Revoked || conversation.IsPlaceholder(v, root))
 }
 
 // threadRequest returns the request that searches a post's thread.

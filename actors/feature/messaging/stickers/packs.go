@@ -99,6 +99,13 @@ func beforeRecordScan(tx *entity.Tx, req *pb.RecordScanRequest) error {
 	return nil
 }
 
+func countReferences(v entity.Viewer, id uint64, _ string) uint32 {
+	if files.Has(v, pb.StickerFileKey{Id: id}) {
+		return 1
+	}
+	return 0
+}
+
 // check verifies that the user's packs are in their list, where they can edit them.
 func check(v *entity.View, report func(sentence string)) {
 	library, _ := libraries.Get(v)

@@ -10,6 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/user"
 )
 
 // Feature implements the Stickers service.
@@ -23,6 +24,7 @@ var Feature = entity.Feature{Name: "stickers", Parts: []entity.Part{
 	entity.Query(find),
 	entity.Before(beforeDeleteFile),
 	entity.Before(beforeRecordScan),
+	entity.Define("stickers", user.FileHolder(countReferences)),
 	entity.Verify(pb.Kind_USER, check),
 
 	entity.Query(list),

@@ -233,13 +233,29 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && scheduledHead.Has(tx) {
 		refuseAllTo(tx, req.User)
 	}
+	releaseFilesOf(tx, req.User)
 	return nil
 }
 
-// onGroupDissolved starts deleting a dissolved tribe's scheduled messages, since its posts are deleted
-// too.
-func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
-	if conversation.Of(tx).Type == pb.Conversation_TRIBE && scheduledMessages.Any(tx, nil) {
+// releaseFilesOf releases the files of an erased user's scheduled messages, whose rows the kernel deletes.
+func releaseFilesOf(tx *entity.Tx, user uint64) {
+	m, ok := conversation.Members.Get(tx, pb.MemberKey{User: user})
+	if !ok || !scheduledHead.Has(tx) {
+		return
+	}
+	var files []string
+	for key, row := range scheduledMessages.Scan(tx, pb.ScheduledMessageByMember(m.Number)) {
+		if refs := conversation.Files(row.Content); len(refs) > 0 {
+			files = append(files, refs...)
+			scheduledMessages.Delete(tx, key) // The kernel may take several Steps, and no file must be released twice.
+		}
+	}
+	conversation.ReserveFiles(tx, files, true)
+}
+
+// onGroupDissolved starts deleting the scheduled messages of a conversation that is deleted.
+func onGroupDissolved(tx *entity.Tx, said *pb.GroupDissolved) error {
+	if !said.Abandoned && scheduledMessages.Any(tx, nil) {
 		tx.Continue(&pb.DropScheduledRequest{})
 	}
 	return nil

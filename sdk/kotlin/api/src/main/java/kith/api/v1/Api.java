@@ -20,7 +20,7 @@ public final class Api {
       return new Method<>("Messages.Edit", EditRequest.getDefaultInstance(), EditResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Messages.Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked. Revoking it again has no effect. <p>Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each other's messages. */
+    /** Messages.Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked. Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it remains as an empty placeholder for them, unless `with_replies` is set. <p>Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each other's messages. */
     public static Method<RevokeRequest, RevokeResponse> revoke() {
       return new Method<>("Messages.Revoke", RevokeRequest.getDefaultInstance(), RevokeResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -730,7 +730,7 @@ public final class Api {
       return new Method<>("Groups.SetUsername", SetGroupUsernameRequest.getDefaultInstance(), SetGroupUsernameResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.Dissolve permanently closes a conversation and removes all its members. Only the owner can call it. */
+    /** Groups.Dissolve permanently deletes a conversation for everyone, with all its messages, threads and files. Nobody can read them after the call, and the server erases them in the background. Forwarded copies in other conversations remain. Only the owner can call it. */
     public static Method<DissolveRequest, DissolveResponse> dissolve() {
       return new Method<>("Groups.Dissolve", DissolveRequest.getDefaultInstance(), DissolveResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -1335,7 +1335,7 @@ public final class Api {
       return new Method<>("Tribes.Change", ChangeTribeRequest.getDefaultInstance(), ChangeTribeResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Tribes.Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the owner can call it, and repeating the call has no effect. <p>During the grace period, members can read and leave, but no one can write or join. Afterward, the tribe's posts are permanently deleted and its groups are dissolved. */
+    /** Tribes.Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the owner can call it, and repeating the call has no effect. <p>During the grace period, members can read and leave, but no one can write or join. Afterward, the tribe's posts and its groups are permanently deleted. */
     public static Method<DissolveTribeRequest, DissolveTribeResponse> dissolve() {
       return new Method<>("Tribes.Dissolve", DissolveTribeRequest.getDefaultInstance(), DissolveTribeResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -2010,7 +2010,7 @@ public final class Api {
       return new Method<>("Files.List", ListFilesRequest.getDefaultInstance(), ListFilesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Files.Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain, but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the caller's avatar. */
+    /** Files.Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain, but lose its name and blurred preview, and the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the caller's avatar, and with `file_used_by_others` if it is part of another user's message, as a sticker or through an import. */
     public static Method<DeleteFileRequest, DeleteFileResponse> delete() {
       return new Method<>("Files.Delete", DeleteFileRequest.getDefaultInstance(), DeleteFileResponse.getDefaultInstance(), 0, 1, 0);
     }
