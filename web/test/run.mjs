@@ -10,6 +10,7 @@ import '../app/test/app.test.mjs';
 import '../app/test/contacts.test.mjs';
 import '../app/test/encounters.test.mjs';
 import './imports.test.mjs';
+import './deletion.test.mjs';
 import './demo.test.mjs';
 import './cluster.test.mjs';
 import './calls.test.mjs';

@@ -64,7 +64,7 @@ browserTest('a thread has its own replies and unread count, and keeps a draft wh
   await thread.sees('Too windy');
   await thread.field.press('End');
   await thread.field.pressSequentially(' bar');
-  await bob.call('Messages.Revoke', { conversation_id: club, seq: root });
+  await bob.call('Messages.Revoke', { conversation_id: club, seq: root, with_replies: true });
   await thread.panel.getByText('This thread is not available').waitFor();
   await thread.panel.getByRole('link', { name: 'Close' }).click();
   await ann.page.getByRole('link', { name: 'You have a draft in a thread' }).click();

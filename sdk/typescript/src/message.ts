@@ -29,10 +29,11 @@ export interface Message {
   /** Set on the user's own sent messages. It passes `sent` only in direct chats where both users share receipts. */
   receipt?: 'sent' | 'delivered' | 'read';
   /**
-   * Set for an encrypted message that this device cannot show. `encrypted`: the encryption plugin is absent or not
+   * Set for a message that this device cannot show. `encrypted`: the encryption plugin is absent or not
    * ready. `waiting`: the key has not arrived. `before_link`: it predates this device. `invalid`: it failed a check.
+   * `deleted`: it was deleted, but its thread has replies.
    */
-  placeholder?: 'encrypted' | 'waiting' | 'before_link' | 'invalid';
+  placeholder?: 'encrypted' | 'waiting' | 'before_link' | 'invalid' | 'deleted';
   /** The server's event, with details such as the quoted message. */
   event?: Event<'MessageSent'>;
 }
@@ -65,6 +66,7 @@ export function fromEvent(
     ...(by === store.me.value && { receipt: receiptOf(seq, state) }),
     event,
     ...(content.encrypted && { placeholder: (body as { status?: Message['placeholder'] }).status ?? 'encrypted' }),
+    ...(body.revoked && { placeholder: 'deleted' }),
   };
 }
 
@@ -114,12 +116,18 @@ export function pendingChanges({ outbox }: Core, chat: number, { acknowledged }:
 }
 
 /** mergeMessages returns a chat's cached messages, followed by the user's messages that are not in the log yet. */
-export function mergeMessages(core: Core, chat: number, sentMessages: SentMessages, state?: DialogState): Message[] {
+export function mergeMessages(
+  core: Core,
+  chat: number,
+  sentMessages: SentMessages,
+  state: DialogState | undefined,
+  hasReplies: (seq: number) => boolean,
+): Message[] {
   const { acknowledged, ids } = sentMessages;
   const me = core.store.me.value;
   const log = core.store.log(chat).value;
   const sent = messagesOf(log)
-    .filter((event) => !event.body.revoked)
+    .filter((event) => !event.body.revoked || hasReplies(event.seq))
     .map((event) => fromEvent(core, chat, event, ids, state));
   const unsent: Message[] = [];
   for (const ack of acknowledged.value)

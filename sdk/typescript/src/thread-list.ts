@@ -13,7 +13,7 @@ export interface Thread {
   id: number;
   /** The seq of the message that the thread belongs to. */
   rootSeq: number;
-  /** An excerpt of that message's text. */
+  /** An excerpt of that message's text. It is empty if the message was deleted. */
   rootText: string;
   replies: number;
   /** When the latest reply was sent, in Unix ms. */

@@ -172,6 +172,13 @@ export function createThreads(core: Core) {
     if (!item || item.following || store.openChats.has(item.thread_id!)) refetch(chat, seq);
   }
 
+  /** onRootRevoked drops the excerpt of a deleted root. Its thread stays while it has replies. */
+  function onRootRevoked(chat: number, { seq = 0, with_replies }: Events['MessageRevoked']) {
+    const item = stateOf(chat).bySeq.peek().get(seq);
+    if (item?.replies && !with_replies) update(chat, [{ ...item, root: { conversation_id: chat, seq } }]);
+    else update(chat, [], (root) => root === seq);
+  }
+
   function onEvent(event: SyncEvent) {
     if (event.type === 'Connected') sendMarkers();
     const notice = event.type === 'ActivityChanged' ? event.body.notice : undefined;
@@ -183,7 +190,7 @@ export function createThreads(core: Core) {
     if (!chat || !chats.has(chat)) return;
     if (event.type === 'ThreadChanged') onThreadChanged(chat, event.body);
     if (event.type === 'MessageEdited' && of(chat).has(event.body.seq!)) refetch(chat, event.body.seq!); // For the excerpt.
-    if (event.type === 'MessageRevoked') update(chat, [], (seq) => seq === event.body.seq);
+    if (event.type === 'MessageRevoked') onRootRevoked(chat, event.body);
     if (event.type === 'MessagesHidden') update(chat, [], (seq) => hides(event.body, seq));
     if (event.type === 'MessagesExpired')
       update(chat, [], (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));

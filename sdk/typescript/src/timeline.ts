@@ -14,7 +14,10 @@ import { trackTyping } from './typing.ts';
 
 /** Timeline is a live view of the latest messages of a chat or thread. */
 export interface Timeline {
-  /** Sent messages in order and without gaps, followed by pending and failed ones. Deleted messages are omitted. */
+  /**
+   * Sent messages in order and without gaps, followed by pending and failed ones. Deleted messages are omitted, except
+   * the roots of the threads that `watchThreads` has loaded.
+   */
   readonly messages: ReadonlySignal<readonly Message[]>;
   /** Whether older messages may exist. */
   readonly hasOlder: ReadonlySignal<boolean>;
@@ -58,12 +61,13 @@ export function createTimelines(
       people.person(id); // Refreshes the chat's title.
       listener.onOpenDirect(chat);
     });
+    const hasReplies = (seq: number) => Boolean(threads.of(chat).get(seq)?.replies);
     let loading: Promise<void> | undefined;
     async function loadOlder() {
       while (log.peek().before) if (await fetchPage(core, chat, firstSeq(log.peek()))) return;
     }
     return {
-      messages: observableList(() => mergeMessages(core, chat, sent, state.value), core.onError),
+      messages: observableList(() => mergeMessages(core, chat, sent, state.value, hasReplies), core.onError),
       hasOlder: observable(() => log.value.before, core.onError),
       typing: observable(() => typingIn(chat), core.onError),
       loadOlder: () => (loading ??= untracked(loadOlder).finally(() => (loading = undefined))),

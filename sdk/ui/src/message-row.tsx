@@ -45,7 +45,8 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
   const { theme, strings, locale } = useSettings();
   const isOwn = message.sender === useKith().userId;
   const author = useAuthorName(message);
-  const openMenu = () => handlers.openMenu(message);
+  const isDeleted = message.placeholder === 'deleted';
+  const openMenu = () => void (isDeleted || handlers.openMenu(message));
   const content = (
     <MessageContent
       chatId={chatId}
@@ -96,7 +97,8 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
           )}
           {message.event?.body.forwarded && <Label small>{strings.forwarded}</Label>}
           {message.event?.body.reply_to ? <Quote message={message} /> : null}
-          {props.renderMessage ? props.renderMessage(message, content) : content}
+          {isDeleted && <Label small>{strings.deletedMessage}</Label>}
+          {!isDeleted && (props.renderMessage ? props.renderMessage(message, content) : content)}
           <Reactions message={message} onToggle={handlers.toggleReaction} />
           <Details message={message} author={isOwn ? strings.you : author} onPress={openMenu} />
           {thread && (

@@ -130,7 +130,9 @@ export const en = {
   leaveComment: 'Leave a comment',
   commentCount: plural('en', { one: '# comment', other: '# comments' }),
   unreadThreads: plural('en', { one: 'New replies in # thread', other: 'New replies in # threads' }),
-  deleteWithThread: 'This also deletes its thread and forwarded copies, and can’t be undone.',
+  deleteWithThread: 'This also deletes forwarded copies and can’t be undone. Replies in its thread will stay.',
+  deleteThread: 'Delete thread',
+  deleteThreadDescription: 'Everyone’s replies in this thread will be deleted. This can’t be undone.',
   newMessages: plural('en', { one: '# new message', other: '# new messages' }),
   toNewest: 'Go to latest message',
   jumpToDate: 'Jump to date',
@@ -564,7 +566,8 @@ export const en = {
   ownerStays: 'Transfer ownership before you leave',
   dissolveGroup: { name: 'Delete group', ask: 'Delete this group for everyone?' },
   dissolveChannel: { name: 'Delete channel', ask: 'Delete this channel for everyone?' },
-  dissolveDescription: 'All members will lose access to this chat. This can’t be undone.',
+  dissolveDescription:
+    'Everyone’s messages, threads and files in this chat will be deleted. Copies forwarded to other chats will stay. This can’t be undone.',
 
   // Polls
   newPoll: 'New poll',

@@ -34,9 +34,13 @@ export function useInvalidations(conversation: number): number {
 
 /** fetchMessage returns a message's current version, or undefined if it was deleted. */
 export async function fetchMessage(conversation_id: number, seq: number): Promise<Message | undefined> {
-  const message = find(fromPage(await call('Messages.History', { conversation_id, before: seq + 1, limit: 1 })), seq);
+  const message = await fetchMessageOrPlaceholder(conversation_id, seq);
   return message?.body.revoked ? undefined : message;
 }
+
+/** fetchMessageOrPlaceholder is like fetchMessage, but also returns a message that was deleted for everyone. */
+export const fetchMessageOrPlaceholder = async (conversation_id: number, seq: number): Promise<Message | undefined> =>
+  find(fromPage(await call('Messages.History', { conversation_id, before: seq + 1, limit: 1 })), seq);
 
 /**
  * useNewPosts calls `listener` for each event that may be a new post in a conversation matching `among`.

@@ -27,7 +27,7 @@ export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) 
     }),
     affectsAlbum(conversation_id, seq),
   );
-  const title = album?.title ?? textOf(item.content).text;
+  const title = item.deleted ? t.album : (album?.title ?? textOf(item.content).text);
   return (
     <div class="album">
       <header>

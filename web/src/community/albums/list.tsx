@@ -7,6 +7,7 @@ import { textOf } from '../../store/message-content.ts';
 import { useFile } from '../../messaging/files/fetch.ts';
 import { useBlur } from '../../messaging/files/common.tsx';
 import { Icon } from '../../ui/icons.tsx';
+import { t } from '../../i18n/index.ts';
 import { toTribe } from '../../route.ts';
 import { dialog, me } from '../../store/state.ts';
 import { usePagedQuery } from '../../store/queries.ts';
@@ -95,7 +96,7 @@ function AlbumCard({ album }: { album: Album }) {
       <a href={toPost({ conversation_id, seq })}>
         <span class="tile">{(url ?? blur) ? <img src={url ?? blur} alt="" /> : <Icon name="photo" />}</span>
         <b class="truncate" dir="auto">
-          {album.title}
+          {album.deleted ? t.album : album.title}
         </b>
         <span class="small soft">
           {album.pending_removal ? strings.removalRequests(album.pending_removal) : itemCountLabel(album)}

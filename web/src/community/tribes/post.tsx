@@ -27,6 +27,7 @@ import { dialog, me, nameOf, person } from '../../store/state.ts';
 import { formatShortTime, formatDateTime, formatNumber, t } from '../../i18n/index.ts';
 import { activity, samePost } from '../../store/tribe-activity.ts';
 import { affectsVisibility, useQuery, useAuthors } from '../../store/queries.ts';
+import { DeletedPost } from './deleted-post.tsx';
 import { favourites } from './state.ts';
 import { makeTabbable, errorMessage, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
 import { Translation } from './translation.tsx';
@@ -101,6 +102,12 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
     const [at, back] = [menuPosition(e), e.currentTarget as HTMLElement];
     void import('./actions.tsx').then((m) => m[which](at, back, item, rights, renew));
   };
+  if (item.deleted)
+    return (
+      <DeletedPost item={item} renew={renew} rights={rights} isOpen={Boolean(children)}>
+        {children ?? <CommentSummary item={item} />}
+      </DeletedPost>
+    );
   return (
     <article class="card post-card" ref={viewed} aria-label={strings.postBy(authorOf(item))} {...makeTabbable}>
       {pinned && (

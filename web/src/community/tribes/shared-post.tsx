@@ -17,8 +17,8 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
   const [{ value: item }] = usePost(conversation_id, seq);
   const ref = itemsOf(item?.content)[0]?.image?.media?.ref;
   const { url } = useFile(ref?.startsWith('kith-') ? { ref, conversation_id, seq } : undefined, 'small');
-  if (!item)
-    return item === null ? (
+  if (!item || item.deleted)
+    return item !== undefined ? (
       <p class="shared-preview soft">
         <Icon name="lock" />
         <span class="grow">

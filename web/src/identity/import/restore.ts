@@ -118,7 +118,8 @@ export class Importer {
   async #hasOriginal({ conversation_id, seq, at }: ExportedPost) {
     if (this.#contents.archive.userId !== me.value) return false;
     try {
-      return (await this.#retry(() => call('Posts.Get', { conversation_id, seq }))).post?.at === at;
+      const { post } = await this.#retry(() => call('Posts.Get', { conversation_id, seq }));
+      return post?.at === at && !post.deleted;
     } catch (error) {
       if ((error as KithError).code === 'not_found') return false;
       throw error;

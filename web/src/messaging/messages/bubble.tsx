@@ -41,6 +41,8 @@ import { hostOf, maskSpoilers } from '@kith/sdk/rich-text/spans';
 import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
 import { hasThreads } from '../../store/threads.ts';
 import { discardWithUndo } from '../../components/unsend.ts';
+import { DeletedBubble } from './deleted-bubble.tsx';
+import { opens } from './menu-handlers.ts';
 import { ThreadLink } from './thread-link.tsx';
 
 interface BubbleProps {
@@ -61,10 +63,11 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
   const plainName = importedName(message);
   const { imported } = body;
   const going = !online.value && pending('Messages.Revoke', conversation).some((s) => s.request.seq === message.seq);
-  if (body.revoked || !body.content || going) {
+  if (body.revoked) return <DeletedBubble dialog={d} seq={message.seq} />;
+  if (!body.content || going) {
     return (
       <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
-        {body.revoked ? t.deleted : going ? t.willBeDeleted : t.cannotSee}
+        {going ? t.willBeDeleted : t.cannotSee}
       </div>
     );
   }
@@ -246,14 +249,6 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
 const contact = () => import('../cards/contact-card.tsx');
 const place = () => import('../../location/live/message.tsx');
 const shared = () => import('../../community/tribes/shared-post.tsx');
-
-/** opens returns the handlers that open a message's menu on right-click or Enter. */
-const opens = (menu: (e: Event) => void) => ({
-  onContextMenu: menu,
-  onKeyDown(e: KeyboardEvent) {
-    if (e.key === 'Enter' && e.target === e.currentTarget) menu(e);
-  },
-});
 
 /** bundledImageOf returns the URL of a message's image if that image ships with the app. */
 function bundledImageOf(message: Message['body']): string | undefined {

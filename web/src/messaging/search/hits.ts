@@ -6,13 +6,13 @@ import type { SyncEvent } from '../../store/sync.ts';
 
 export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} ${hit.comment ?? 0}`;
 
-/** removes reports whether an event deletes a search result. Deleting a post also deletes its comments. */
-export function removes(event: SyncEvent, { conversation_id, seq = 0 }: FoundMessage): boolean {
+/** removes reports whether an event deletes a search result. Comments usually outlive a deleted post. */
+export function removes(event: SyncEvent, { conversation_id, seq = 0, comment }: FoundMessage): boolean {
   if (event.type === 'MessagesHidden') return event.body.conversation_id === conversation_id && hides(event.body, seq);
   if (event.type === 'DialogLeft') return event.body.conversation_id === conversation_id;
   if (event.conversation !== conversation_id) return false;
   if (event.type === 'MessagesExpired') return seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0);
-  return event.type === 'MessageRevoked' && event.body.seq === seq;
+  return event.type === 'MessageRevoked' && event.body.seq === seq && (!comment || Boolean(event.body.with_replies));
 }
 
 /** alters reports whether an event may have changed a result, so that the search must be rerun. */

@@ -58,7 +58,8 @@ export function ThreadList({ dialog: d }: { dialog: Dialog }) {
 
 function ThreadRow({ dialog: d, item }: { dialog: Dialog; item: ThreadItem }) {
   const { replies = 0, unread, following } = item;
-  const { by = '', author_name } = item.root!;
+  const { by = '', author_name, type } = item.root!;
+  const isDeleted = !type;
   return (
     <li>
       <a href={toThread(d.conversation_id!, item.seq!)} data-item tabIndex={-1}>
@@ -66,13 +67,18 @@ function ThreadRow({ dialog: d, item }: { dialog: Dialog; item: ThreadItem }) {
         <span class="two-line">
           <span>
             <b class="name truncate" dir="auto">
-              {quoteText(item.root!)}
+              {isDeleted ? t.deleted : quoteText(item.root!)}
             </b>
             <time>{formatShortTime(item.last_reply_at!)}</time>
           </span>
           <span>
             <span class="subtitle truncate">
-              <bdi>{quoteAuthor(item.root!)}</bdi> · {hasPosts(d) ? t.commentCount(replies) : t.replyCount(replies)}
+              {!isDeleted && (
+                <>
+                  <bdi>{quoteAuthor(item.root!)}</bdi> ·{' '}
+                </>
+              )}
+              {hasPosts(d) ? t.commentCount(replies) : t.replyCount(replies)}
             </span>
             {following && <Icon name={following === 'MUTED' ? 'quiet' : 'bell'} small />}
             <ThreadBadge unread={unread} following={following} />

@@ -11,7 +11,7 @@ import { discardThreadDraft, saveThreadDraft, threadDraft } from '../../store/dr
 import { isEncrypted } from '../../store/encrypted.ts';
 import { discard, lastError, pending } from '../../store/outbox.ts';
 import { may } from '../../store/permissions.ts';
-import { affectsVisibility, fetchMessage, useQuery } from '../../store/queries.ts';
+import { affectsVisibility, fetchMessageOrPlaceholder, useQuery } from '../../store/queries.ts';
 import { dialogs } from '../../store/state.ts';
 import { openThread, threadDialog, threads } from '../../store/threads.ts';
 import { titleOf } from '../../store/titles.ts';
@@ -41,9 +41,9 @@ export function ThreadPanel(props: Props) {
   return d && isEncrypted(props.chat) ? <EncryptedThread dialog={d} seq={props.seq} /> : <Thread {...props} />;
 }
 
-/** fetchThread resolves with null if the root has been deleted. */
+/** fetchThread resolves with null if the root has expired. */
 async function fetchThread(chat: number, seq: number) {
-  const [opened, root] = await Promise.all([openThread(chat, seq), fetchMessage(chat, seq)]);
+  const [opened, root] = await Promise.all([openThread(chat, seq), fetchMessageOrPlaceholder(chat, seq)]);
   return root ? { id: opened.thread!.thread_id!, root } : null;
 }
 

@@ -53,7 +53,8 @@ export const en = {
   newTokenHint: 'The current token will stop working immediately.',
   deleteBot: 'Delete bot',
   deleteQuestion: 'Delete this bot?',
-  deleteHint: 'The bot will leave all chats, and its token will stop working. This can’t be undone.',
+  deleteHint:
+    'The bot will leave all chats, and its token will stop working. Messages that it has sent will stay. This can’t be undone.',
 };
 
 export type Strings = typeof en;

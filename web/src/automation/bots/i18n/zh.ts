@@ -51,5 +51,5 @@ export const zh: Strings = {
   newTokenHint: '当前令牌将立即失效。',
   deleteBot: '删除机器人',
   deleteQuestion: '删除此机器人？',
-  deleteHint: '机器人将退出所有聊天，其令牌将失效。此操作无法撤销。',
+  deleteHint: '机器人将退出所有聊天，其令牌将失效。它已发送的消息会保留。此操作无法撤销。',
 };

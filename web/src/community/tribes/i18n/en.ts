@@ -66,7 +66,7 @@ export const en = {
   nameLost: 'Your tribe is hidden because another tribe took a similar name. Rename it in Settings.',
   dissolved: 'Deleted',
   endsAt: (when: string) =>
-    `This tribe was deleted. It’s read-only until ${when}, when its posts will be erased and its chats closed.`,
+    `This tribe was deleted. It’s read-only until ${when}, when its posts and chats will be erased.`,
   restore: 'Restore',
   notHere: 'This tribe isn’t available',
   notHereDescription: 'It may be hidden or deleted, or the link may be broken. Ask a member for an invite.',
@@ -77,7 +77,7 @@ export const en = {
   dissolve: 'Delete tribe',
   dissolveAsk: 'Delete this tribe?',
   dissolveDescription:
-    'The tribe will be read-only for a few days, during which you can restore it. Then its posts and comments are permanently deleted and its chats are closed. Members keep their chat history.',
+    'The tribe will be read-only for a few days, during which you can restore it. Then everyone’s posts, comments and albums are permanently deleted, as are its chats and their messages.',
   yourMembership: 'Your membership',
   records: {
     WHAT_UNSPECIFIED: '',
@@ -145,7 +145,11 @@ export const en = {
   closeComments: 'Turn off comments',
   openComments: 'Turn on comments',
   deletePost: 'Delete this post?',
-  deletePostDescription: 'The post and its comments will be deleted for everyone. This can’t be undone.',
+  deletePostDescription:
+    'The post will be deleted for everyone. Its comments, and any photos that others added, will stay. This can’t be undone.',
+  postDeleted: 'This post was deleted',
+  deleteRest: 'Delete its comments and photos',
+  deleteRestDescription: 'Everyone’s comments and album photos under this post will be deleted. This can’t be undone.',
   notForYou: 'This post isn’t available',
   notForYouDescription: 'It was deleted, or you don’t have access.',
   backToPosts: 'Back to posts',

@@ -172,17 +172,17 @@ export const en = {
   goes: [
     'Your profile, contacts, settings and drafts',
     'Your username and phone number, which become available to others',
-    'Your group and channel memberships. Your groups get a new owner, and your channels with no admin are deleted',
+    'Your group and channel memberships. Your groups get a new owner, and your channels with no admin are closed',
   ],
   developerData: [
     'Your contact details',
     'All your apps, with their users, messages and files',
     'Your subscriptions, without a refund',
   ],
-  messagesGo: 'All messages you sent, for everyone',
+  messagesGo: 'All messages, posts and files you sent, for everyone, including in channels',
   messagesStay: 'Your messages are kept without your name',
   stays: [
-    'Other people’s messages are kept',
+    'Other people’s messages, replies and photos are kept, as are group photos, stickers that were sent, and your bots’ messages',
     'Any reported content is kept until staff have reviewed it',
     'Any copy made under a legal order is kept until that hold ends',
   ],

@@ -83,7 +83,7 @@ export const en = {
   delete: (name: string) => `Delete ${name}`,
   deleteAsk: 'Delete this file?',
   deleteDescription: (name: string) =>
-    `“${name}” will no longer be available to anyone. Messages, blurred previews and downloaded copies aren’t deleted. This can’t be undone.`,
+    `“${name}” will no longer be available to anyone. Its messages and captions, and downloaded copies, aren’t deleted. This can’t be undone.`,
   yourPhoto: 'Crop photo',
   movePhoto: 'Drag or use the arrow keys to reposition',
   zoom: 'Zoom',

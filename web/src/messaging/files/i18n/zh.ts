@@ -79,7 +79,7 @@ export const zh: Strings = {
   delete: (name) => `删除 ${name}`,
   deleteAsk: '删除此文件？',
   deleteDescription: (name) =>
-    `所有人都将无法下载“${name}”。相关消息、模糊预览和已下载的副本仍会保留。此操作无法撤销。`,
+    `所有人都将无法下载“${name}”。相关消息、说明文字和已下载的副本仍会保留。此操作无法撤销。`,
   yourPhoto: '裁剪照片',
   movePhoto: '拖动或使用方向键调整位置',
   zoom: '缩放',

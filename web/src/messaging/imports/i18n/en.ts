@@ -29,7 +29,7 @@ export const en = {
   messages: 'Messages',
   files: 'Files',
   missingFiles: 'Missing files',
-  filesAreYours: 'The files count toward your storage, and are deleted if you delete your account.',
+  filesAreYours: 'The files count toward your storage. Other people’s files stay if you delete your account.',
   missingHint: 'Missing files will appear as names only. To include them, choose the whole ZIP file or folder.',
   overLimit: (max: string) =>
     `You can import ${max} messages a day. Choose the same export tomorrow to continue, and don’t use the group until then.`,

@@ -29,7 +29,7 @@ export const zh: Strings = {
   messages: '消息',
   files: '文件',
   missingFiles: '缺失的文件',
-  filesAreYours: '文件会占用你的存储空间，并会随你的账号一起删除。',
+  filesAreYours: '文件会占用你的存储空间。即使你注销账号，其他人的文件也会保留。',
   missingHint: '缺失的文件将只显示名称。如需导入，请选择整个 ZIP 文件或文件夹。',
   overLimit: (max) => `每天最多可导入 ${max} 条消息。明天选择同一导出文件即可继续，在此之前请勿使用该群组。`,
   whichIsYou: '哪一位是你？',

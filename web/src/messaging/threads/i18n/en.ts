@@ -13,7 +13,7 @@ export const en = {
     MUTED: 'Thread notifications: muted',
   },
   unavailable: 'This thread is not available',
-  unavailableWhy: 'Its first message was deleted, or you do not have access to it.',
+  unavailableWhy: 'It was deleted, or you do not have access to it.',
   offline: 'Threads need a connection',
   offlineWhy: 'This one opens as soon as you are back online.',
   commentsOff: 'Comments are turned off.',

@@ -15,7 +15,7 @@ export const zh: Strings = {
     MUTED: '话题通知：免打扰',
   },
   unavailable: '无法查看此话题',
-  unavailableWhy: '首条消息已被删除，或你无权查看。',
+  unavailableWhy: '话题已被删除，或你无权查看。',
   offline: '查看话题需要网络连接',
   offlineWhy: '恢复连接后会自动打开。',
   commentsOff: '评论已关闭。',
