@@ -17,7 +17,8 @@ extension API {
         /// live locations and view-once images cannot be edited.
         public static var edit: APIMethod<EditRequest, EditResponse> { APIMethod("Messages.Edit") }
         /// Messages.Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked.
-        /// Revoking it again has no effect.
+        /// Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it
+        /// remains as an empty placeholder for them, unless `with_replies` is set.
         ///
         /// Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after
         /// they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time
@@ -240,7 +241,9 @@ extension API {
         /// private sets the join rule to INVITED. A chat also becomes private if someone else claims its new
         /// username at the same moment.
         public static var setUsername: APIMethod<SetGroupUsernameRequest, SetGroupUsernameResponse> { APIMethod("Groups.SetUsername") }
-        /// Groups.Dissolve permanently closes a conversation and removes all its members. Only the owner can call it.
+        /// Groups.Dissolve permanently deletes a conversation for everyone, with all its messages, threads and files. Nobody can read
+        /// them after the call, and the server erases them in the background. Forwarded copies in other conversations remain.
+        /// Only the owner can call it.
         public static var dissolve: APIMethod<DissolveRequest, DissolveResponse> { APIMethod("Groups.Dissolve") }
         /// Groups.GetMembers returns up to 10 members by user ID, with their attributes. It omits users who are not
         /// members or are hidden from the caller. The caller must be a member.
@@ -495,8 +498,9 @@ extension API {
         /// limits.
         public static var list: APIMethod<ListFilesRequest, ListFilesResponse> { APIMethod("Files.List") }
         /// Files.Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
-        /// but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
-        /// caller's avatar.
+        /// but lose its name and blurred preview, and the file can no longer be downloaded. It fails with
+        /// `file_is_profile_photo` if the file is the caller's avatar, and with `file_used_by_others` if it is part of another
+        /// user's message, as a sticker or through an import.
         public static var delete: APIMethod<DeleteFileRequest, DeleteFileResponse> { APIMethod("Files.Delete") }
         /// Files.Link returns a temporary URL that downloads a file without an access token, for use in media players
         /// and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the
@@ -5596,7 +5600,23 @@ extension API {
 
     /// GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
     public struct GroupDissolved: Codable, Equatable, Sendable {
-        public init() {}
+        /// True if nobody deleted the conversation, but its owner has gone and no member could take over. Former members can then
+        /// still read their history.
+        public var abandoned: Bool
+
+        public init(abandoned: Bool = false) {
+            self.abandoned = abandoned
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.abandoned = try json.decode("abandoned", false)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("abandoned", self.abandoned, unless: false)
+        }
     }
 
     public struct GroupMember: Codable, Equatable, Sendable {
@@ -7812,19 +7832,24 @@ extension API {
     public struct MessageRevoked: Codable, Equatable, Sendable {
         /// Seq of the message.
         public var seq: UInt64
+        /// Whether its thread, comments and album items were deleted too. It may have been revoked before.
+        public var withReplies: Bool
 
-        public init(seq: UInt64 = 0) {
+        public init(seq: UInt64 = 0, withReplies: Bool = false) {
             self.seq = seq
+            self.withReplies = withReplies
         }
 
         public init(from decoder: any Decoder) throws {
             let json = try FieldDecoder(decoder)
             self.seq = try json.decode("seq", 0)
+            self.withReplies = try json.decode("with_replies", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
             var json = FieldEncoder(encoder)
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("with_replies", self.withReplies, unless: false)
         }
     }
 
@@ -9919,13 +9944,17 @@ extension API {
         public var reason: String
         /// Applies the author's time limit to a server key that acts as the tenant.
         public var enforceWindow: Bool
+        /// Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
+        /// DELETE_MESSAGES right.
+        public var withReplies: Bool
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, reason: String = "", enforceWindow: Bool = false) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, reason: String = "", enforceWindow: Bool = false, withReplies: Bool = false) {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
             self.reason = reason
             self.enforceWindow = enforceWindow
+            self.withReplies = withReplies
         }
 
         public init(from decoder: any Decoder) throws {
@@ -9935,6 +9964,7 @@ extension API {
             self.seq = try json.decode("seq", 0)
             self.reason = try json.decode("reason", "")
             self.enforceWindow = try json.decode("enforce_window", false)
+            self.withReplies = try json.decode("with_replies", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -9944,6 +9974,7 @@ extension API {
             try json.encode("seq", self.seq, unless: 0)
             try json.encode("reason", self.reason, unless: "")
             try json.encode("enforce_window", self.enforceWindow, unless: false)
+            try json.encode("with_replies", self.withReplies, unless: false)
         }
     }
 
@@ -11462,7 +11493,7 @@ extension API {
         public var unread: Int
         /// The seq in the thread of the last reply that the caller has read.
         public var read: UInt64
-        /// An excerpt of the root. Only List sets it, and not for the tenant.
+        /// An excerpt of the root. Only List sets it, and not for the tenant. It has no `type` if the root was deleted.
         @Indirect public var root: Quote?
         /// Empty unless an app's backend has set it.
         public var name: String
@@ -12122,7 +12153,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "60b38abd7e3e6ff9"
+    static let schemaVersion = "8316f8a1d573f29e"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
