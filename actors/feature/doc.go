@@ -264,6 +264,8 @@
 //   - Check a right with conversation.Require or conversation.Can; do not compare ranks.
 //     RequireMember always fails in a comment thread, so only commands that check a right work
 //     there.
+//   - A thread has an ID of its own. Where a chat's ID selects, lists or routes, use conversation.ChatOf or
+//     conversation.ThreadsOf. conversation.RequireChatMember also accepts a thread's readers.
 //   - Read messages only through the caller's ReadScope, because a post can be hidden from a
 //     member. conversation.Message does this. The message that it returns may be revoked.
 //   - Events are permanent and go to all current members. Include message content only if
@@ -334,6 +336,9 @@
 // appears as `refused CODE REASON: message`:
 //
 //	refused expired poll_closed: the poll is closed
+//
+// A script that sends a message to a group runs a second time, with its messages in threads. Fix any difference, or
+// explain it in test/features/allfeatures_threads_test.go.
 //
 // The .seen file has three kinds of lines. Each is documented in the test file named below.
 //

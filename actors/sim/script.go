@@ -71,6 +71,14 @@ import (
 // Each command runs twice, with a warm and a cold cache, and the outcomes must match. The script then
 // runs again on four stores, where it must give the same output and pass the checks of [NewShardedServer].
 func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
+	runScripts(t, glob, features, func(*testing.T, *entity.Registry, []datadriven.TestData) {})
+}
+
+// A rerun runs a script that has passed once more.
+type rerun func(t *testing.T, reg *entity.Registry, directives []datadriven.TestData)
+
+// runScripts reports whether it ran every script, or -run selected only some.
+func runScripts(t *testing.T, glob string, features []entity.Feature, again rerun) (ranAll bool) {
 	reg, err := entity.New(features...)
 	if err != nil {
 		t.Fatal(err)
@@ -79,12 +87,18 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts match %s", glob)
 	}
+	ran := 0
 	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) { runScript(t, reg, file) })
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			again(t, reg, runScript(t, reg, file))
+			ran++
+		})
 	}
+	return ran == len(files)
 }
 
-func runScript(t *testing.T, reg *entity.Registry, file string) {
+// runScript returns the script's directives, with their outputs.
+func runScript(t *testing.T, reg *entity.Registry, file string) []datadriven.TestData {
 	s := NewServer(reg)
 	var directives []datadriven.TestData
 	finished := false
@@ -110,6 +124,7 @@ func runScript(t *testing.T, reg *entity.Registry, file string) {
 			t.Error(violation)
 		}
 	})
+	return directives
 }
 
 // Server runs calls sequentially on one or more Models. Every write is immediately durable.
@@ -130,6 +145,8 @@ type Server struct {
 	names  map[string]string // the values of $name
 	known  map[entity.Tenant][]string
 	print  printer
+	// intercept, if set, runs a script's calls in place of perform.
+	intercept func(d *datadriven.TestData, m *entity.Method, req proto.Message) error
 
 	// Ahead is how far the machine's clock is ahead of the server's time.
 	Ahead time.Duration
@@ -375,16 +392,25 @@ func (s *Server) call(d *datadriven.TestData) error {
 	if err := s.parse(d, req); err != nil {
 		return err
 	}
+	if s.intercept != nil {
+		return s.intercept(d, m, req)
+	}
+	_, err := s.perform(d, m, req)
+	return err
+}
+
+// perform runs the parsed call of a directive, and returns its outcome.
+func (s *Server) perform(d *datadriven.TestData, m *entity.Method, req proto.Message) (entity.Outcome, error) {
 	caller := s.caller(d.Cmd)
 	s.registerUsers(req.ProtoReflect())
 	c, refused := s.newCall(m, caller, req)
 	if refused != nil {
 		s.print.outcome(entity.Outcome{Err: refused})
-		return nil
+		return entity.Outcome{Err: refused}, nil
 	}
 	out, err := s.run(c)
 	if err != nil {
-		return err
+		return out, err
 	}
 	s.bindName(d, out.Reply)
 	s.tells = append(s.tells, out.Tells...)
@@ -393,12 +419,12 @@ func (s *Server) call(d *datadriven.TestData) error {
 	}
 	s.print.outcome(out)
 	if d.HasArg("hold") {
-		return nil
+		return out, nil
 	}
 	if err := s.deliver(); err != nil {
-		return err
+		return out, err
 	}
-	return s.fireTimers()
+	return out, s.fireTimers()
 }
 
 // newCall creates a call as the gateway would. Internal user methods are addressed to the caller's own

@@ -23,7 +23,7 @@ func TestAllFeatures_MatchTheirDeclarations(t *testing.T) {
 
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	sim.RunScripts(t, featureDir+"*/*/*.txt", feature.All...)
+	sim.RunScriptsWithThreads(t, featureDir+"*/*/*.txt", threadExceptions, feature.All...)
 }
 
 // TestAllFeatures_RevealNothingToStrangers makes every call that names a conversation, as a user who is not a
