@@ -36,6 +36,7 @@ import './tribes.test.mjs';
 import './form-drafts.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';
+import './approval.test.mjs';
 import './meetups.test.mjs';
 import './feed.test.mjs';
 import './assistant.test.mjs';
