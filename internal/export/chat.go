@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/money"
 	"kith/actors/pb"
 	"kith/gateway/wire"
 )
@@ -286,7 +287,7 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 	case *pb.Content_Invoice:
 		return named("Invoice", t.Invoice.GetTitle(), t.Invoice.GetDescription())
 	case *pb.Content_PaymentReceipt:
-		return named("Receipt", t.PaymentReceipt.GetTitle(), t.PaymentReceipt.GetOrderId())
+		return named("Receipt", t.PaymentReceipt.GetTitle(), receiptAmount(t.PaymentReceipt), t.PaymentReceipt.GetOrderId())
 	case *pb.Content_Call:
 		if t.Call.GetVideo() {
 			return named("Video call", w.callResult(t.Call))
@@ -306,4 +307,15 @@ func (w *writer) callResult(c *pb.CallRecord) string {
 		return w.say("Not answered")
 	}
 	return fmt.Sprintf("%d:%02d", c.DurationSeconds/60, c.DurationSeconds%60)
+}
+
+// receiptAmount returns the amount of a receipt, which is negative for a refund, or "" if it has none.
+func receiptAmount(r *pb.PaymentReceipt) string {
+	switch {
+	case r.GetCurrency() == "":
+		return ""
+	case r.Refunded:
+		return "-" + money.Format(r.Amount, r.Currency)
+	}
+	return money.Format(r.Amount, r.Currency)
 }

@@ -44,7 +44,7 @@ func TestPayments_PurchaseAndForget(t *testing.T) {
 	}
 	sh.buyer().call("Accounts.Export", `{}`)
 	_, file := sh.s.downloadExport(t, "ann")
-	wantContains(t, "the export", unzip(t, file), "Lindenweg 5", "cus_", ">2000<", "[Receipt] T-shirt")
+	wantContains(t, "the export", unzip(t, file), "Lindenweg 5", "cus_", ">2000<", "[Receipt] T-shirt", "25.00 USD")
 
 	sh.wantNoUpdate()
 	sh.buyer().call("Payments.Forget", `{}`)

@@ -277,13 +277,14 @@ func TestRefunds_OfflineBot(t *testing.T) {
 			sh.use(startServerLater(t, sh.s.Dir, 25*time.Hour, sh.setting))
 			se := &seller{t: t, provider: sh.provider, s: sh.s}
 			history := func() string { return se.user("ann").call("Messages.History", `{"conversation_id":%s}`, sh.chat).Text }
+			wantContains(t, "the receipt", history(), `"currency":"USD","amount":2000,"invoice_seq":`+sh.invoice)
 			if test.refunded == 0 {
 				servertest.Eventually(t, "the order is deleted", func() bool {
 					return strings.Contains(se.user("ann").tryCall("Payments.GetOrder", `{"order_id":%q}`, order).Text, "order_not_found")
 				})
 			} else {
 				se.awaitNotice("ann", "20.00", "0.00", "20.00")
-				servertest.Eventually(t, "the refund's receipt", func() bool { return strings.Count(history(), "payment_receipt") == 2 })
+				servertest.Eventually(t, "the refund's receipt", func() bool { return strings.Contains(history(), `"refunded":true`) })
 			}
 			se.awaitMoney(fake.Totals{Charged: 2000, Refunded: test.refunded})
 		})

@@ -91,6 +91,8 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await sees(sheet, 'Payment successful', 'paid');
   await click(sheet, 'Done');
   await sees(ann.log, 'Payment successful', 'chat');
+  await ann.log.getByText('ChargedUS$29.50').waitFor();
+  await ann.log.getByRole('button', { name: 'Pay again' }).waitFor();
 
   await goTo('#/settings/privacy');
   await click(ann.page, 'Delete payment data');

@@ -2466,15 +2466,24 @@ func (x *LabeledPrice) GetAmount() int32 {
 	return 0
 }
 
-// A PaymentReceipt confirms a payment in the buyer's chat with the bot. Only the server can send it. It has
-// no amount, because the server keeps no transaction history.
+// A PaymentReceipt confirms a payment or its refund in the buyer's chat with the bot. Only the server can send it.
 type PaymentReceipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The invoice's title.
 	Title string `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`
 	// The seller knows the payment by this ID.
-	OrderId       string `protobuf:"bytes,2,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	Test          bool   `protobuf:"varint,3,opt,name=test,proto3" json:"test,omitempty"`
+	OrderId string `protobuf:"bytes,2,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	Test    bool   `protobuf:"varint,3,opt,name=test,proto3" json:"test,omitempty"`
+	// An ISO 4217 code. If it is empty, the amounts are unknown.
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The total that was charged, in the currency's minor units.
+	Amount int64 `protobuf:"zigzag64,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The part of `amount` that is for shipping.
+	Shipping int64 `protobuf:"zigzag64,6,opt,name=shipping,proto3" json:"shipping,omitempty"`
+	// Whether `amount` was returned. An earlier receipt has the same `order_id`.
+	Refunded bool `protobuf:"varint,7,opt,name=refunded,proto3" json:"refunded,omitempty"`
+	// Set if the invoice is in this chat.
+	InvoiceSeq    uint64 `protobuf:"varint,8,opt,name=invoice_seq,json=invoiceSeq,proto3" json:"invoice_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2528,6 +2537,41 @@ func (x *PaymentReceipt) GetTest() bool {
 		return x.Test
 	}
 	return false
+}
+
+func (x *PaymentReceipt) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *PaymentReceipt) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *PaymentReceipt) GetShipping() int64 {
+	if x != nil {
+		return x.Shipping
+	}
+	return 0
+}
+
+func (x *PaymentReceipt) GetRefunded() bool {
+	if x != nil {
+		return x.Refunded
+	}
+	return false
+}
+
+func (x *PaymentReceipt) GetInvoiceSeq() uint64 {
+	if x != nil {
+		return x.InvoiceSeq
+	}
+	return 0
 }
 
 // Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide.
@@ -4780,11 +4824,17 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x0esealed_payload\x18\x0f \x01(\fR\rsealedPayload\"<\n" +
 	"\fLabeledPrice\x12\x14\n" +
 	"\x05label\x18\x01 \x01(\tR\x05label\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\x05R\x06amount\"U\n" +
+	"\x06amount\x18\x02 \x01(\x05R\x06amount\"\xe2\x01\n" +
 	"\x0ePaymentReceipt\x12\x14\n" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12\x12\n" +
-	"\x04test\x18\x03 \x01(\bR\x04test\"y\n" +
+	"\x04test\x18\x03 \x01(\bR\x04test\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06amount\x18\x05 \x01(\x12R\x06amount\x12\x1a\n" +
+	"\bshipping\x18\x06 \x01(\x12R\bshipping\x12\x1a\n" +
+	"\brefunded\x18\a \x01(\bR\brefunded\x12\x1f\n" +
+	"\vinvoice_seq\x18\b \x01(\x04R\n" +
+	"invoiceSeq\"y\n" +
 	"\tEncrypted\x12\x1e\n" +
 	"\n" +
 	"ciphertext\x18\x01 \x01(\tR\n" +

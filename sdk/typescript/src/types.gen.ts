@@ -3472,16 +3472,23 @@ export interface LabeledPrice {
   amount?: number;
 }
 
-/**
- * A PaymentReceipt confirms a payment in the buyer's chat with the bot. Only the server can send it. It has
- * no amount, because the server keeps no transaction history.
- */
+/** A PaymentReceipt confirms a payment or its refund in the buyer's chat with the bot. Only the server can send it. */
 export interface PaymentReceipt {
   /** The invoice's title. */
   title?: string;
   /** The seller knows the payment by this ID. */
   order_id?: string;
   test?: boolean;
+  /** An ISO 4217 code. If it is empty, the amounts are unknown. */
+  currency?: string;
+  /** The total that was charged, in the currency's minor units. */
+  amount?: number;
+  /** The part of `amount` that is for shipping. */
+  shipping?: number;
+  /** Whether `amount` was returned. An earlier receipt has the same `order_id`. */
+  refunded?: boolean;
+  /** Set if the invoice is in this chat. */
+  invoice_seq?: number;
 }
 
 /** Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide. */

@@ -99,9 +99,16 @@ func postReceiptOf(tx *entity.Tx, o *pb.StoredOrder) {
 	}
 	chat := entity.Conversation(tx.Self().Tenant, tx.DirectNumber(o.UserId, o.BotId))
 	receipt := &pb.PaymentReceipt{
-		Title:   o.Details.Title,
-		OrderId: o.Order.OrderId,
-		Test:    isTest(unsealAccount(tx, o.Details.SealedAccount)),
+		Title:    o.Details.Title,
+		OrderId:  o.Order.OrderId,
+		Test:     isTest(unsealAccount(tx, o.Details.SealedAccount)),
+		Currency: o.Details.Currency,
+		Amount:   total(o),
+		Shipping: total(o) - o.Details.Amount,
+		Refunded: o.Order.State == pb.Order_REFUNDED,
+	}
+	if chat.ID == o.ConversationId {
+		receipt.InvoiceSeq = o.Seq
 	}
 	tx.Tell(chat, &pb.PostReceiptRequest{Receipt: receipt})
 }

@@ -8178,19 +8178,33 @@ extension API {
         }
     }
 
-    /// A PaymentReceipt confirms a payment in the buyer's chat with the bot. Only the server can send it. It has
-    /// no amount, because the server keeps no transaction history.
+    /// A PaymentReceipt confirms a payment or its refund in the buyer's chat with the bot. Only the server can send it.
     public struct PaymentReceipt: Codable, Equatable, Sendable {
         /// The invoice's title.
         public var title: String
         /// The seller knows the payment by this ID.
         public var orderId: String
         public var test: Bool
+        /// An ISO 4217 code. If it is empty, the amounts are unknown.
+        public var currency: String
+        /// The total that was charged, in the currency's minor units.
+        public var amount: Int64
+        /// The part of `amount` that is for shipping.
+        public var shipping: Int64
+        /// Whether `amount` was returned. An earlier receipt has the same `order_id`.
+        public var refunded: Bool
+        /// Set if the invoice is in this chat.
+        public var invoiceSeq: UInt64
 
-        public init(title: String = "", orderId: String = "", test: Bool = false) {
+        public init(title: String = "", orderId: String = "", test: Bool = false, currency: String = "", amount: Int64 = 0, shipping: Int64 = 0, refunded: Bool = false, invoiceSeq: UInt64 = 0) {
             self.title = title
             self.orderId = orderId
             self.test = test
+            self.currency = currency
+            self.amount = amount
+            self.shipping = shipping
+            self.refunded = refunded
+            self.invoiceSeq = invoiceSeq
         }
 
         public init(from decoder: any Decoder) throws {
@@ -8198,6 +8212,11 @@ extension API {
             self.title = try json.decode("title", "")
             self.orderId = try json.decode("order_id", "")
             self.test = try json.decode("test", false)
+            self.currency = try json.decode("currency", "")
+            self.amount = try json.decode("amount", 0)
+            self.shipping = try json.decode("shipping", 0)
+            self.refunded = try json.decode("refunded", false)
+            self.invoiceSeq = try json.decode("invoice_seq", 0)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -8205,6 +8224,11 @@ extension API {
             try json.encode("title", self.title, unless: "")
             try json.encode("order_id", self.orderId, unless: "")
             try json.encode("test", self.test, unless: false)
+            try json.encode("currency", self.currency, unless: "")
+            try json.encode("amount", self.amount, unless: 0)
+            try json.encode("shipping", self.shipping, unless: 0)
+            try json.encode("refunded", self.refunded, unless: false)
+            try json.encode("invoice_seq", self.invoiceSeq, unless: 0)
         }
     }
 
@@ -12153,7 +12177,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "8316f8a1d573f29e"
+    static let schemaVersion = "631cd90b663c88b0"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
