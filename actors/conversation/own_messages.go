@@ -64,10 +64,15 @@ func advanceToOwn(tx *entity.Tx, m *pb.Member, own Position) {
 // recordBehind records that m sent the message own, having read only up to read.
 func recordBehind(tx *entity.Tx, m *pb.Member, read, own Position) {
 	key := pb.ReadMarkerKey{Member: m.Number}
+	row, _ := Markers.Get(tx, key)
+	isFound := row.GetBehind() != 0 && own.Ordinal < row.Wrote+OwnMessageLookahead && signs(tx, m)
+	if isFound && read.Ordinal <= max(row.Ordinal, m.JoinedOrdinal) {
+		return
+	}
 	if read.Ordinal <= m.JoinedOrdinal { // The peer must not see the messages from m's absence as read.
 		read = readPositionAt(&tx.View, &pb.Member{Number: m.Number}, own.Ordinal-1)
 	}
-	if row, _ := Markers.Get(tx, key); read.Ordinal > row.GetOrdinal() {
+	if read.Ordinal > row.GetOrdinal() {
 		AdvanceMarker(tx, m, read)
 	}
 	unread := marks{}
