@@ -91,6 +91,7 @@ browserTest('form drafts: a form keeps its fields until it is submitted or reset
   const { page } = ann;
   const sheet = page.getByRole('dialog');
   const name = sheet.getByLabel('Name');
+  const storedDraft = '"value":{"name":"Paddlers"';
   const open = async () => {
     await goTo(page, '#/t');
     await button(page, 'Create a tribe').last().click();
@@ -101,7 +102,7 @@ browserTest('form drafts: a form keeps its fields until it is submitted or reset
   await name.fill('Paddlers');
   await page.goBack();
   await sheet.waitFor({ state: 'detached' });
-  await reloadOnceStored(ann, 'Paddlers');
+  await reloadOnceStored(ann, storedDraft);
   await open();
   await until('Paddlers', () => name.inputValue());
   await button(sheet, 'Change cover').waitFor();
@@ -112,10 +113,7 @@ browserTest('form drafts: a form keeps its fields until it is submitted or reset
   await button(sheet, 'Undo').click();
   await button(sheet, 'Create').click();
   await page.getByRole('heading', { name: 'No posts yet' }).waitFor();
-  await goTo(page, '#/t');
-  await button(page, 'Create new').click();
-  await button(sheet, /^New tribe/).click();
-  assert.equal(await name.inputValue(), '');
+  await until(false, async () => (await ann.storedData()).includes(storedDraft));
 });
 
 browserTest(
