@@ -154,10 +154,14 @@ func (d *driver) clearBadges() {
 func (d *driver) clearBadge(who entity.Caller, b badge) {
 	w := d.w
 	call, refused := w.reg.NewCall(w.reg.ByName(b.method), who, b.req)
-	if refused == nil {
+	switch {
+	case refused != nil:
+	case w.cluster != nil: // Its clients keep their results, so only the remaining badge shows a failure.
+		w.check.submit(call)
+	default:
 		w.check.submitThen(call, func(res entity.Result) { refused = res.Err })
-		w.settle()
 	}
+	w.settle()
 	if refused != nil {
 		w.fail("%s cannot clear a badge: %s %v failed with %s", who.User, b.method, b.req, refused.Reason)
 	}

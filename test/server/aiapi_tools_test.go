@@ -97,7 +97,7 @@ func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 	w.chat("ferry", `"kith_tools":["search_messages"],"tool_choice":"required"`).Want(t, 200, "[1]")
 	w.wantToolResults("find_people", `{"dialog":1,"chat":"Harbour","person":"Bob","messages":1}`)
 	w.wantToolResults(`find_people {"name":"cat","fields":["phone_number","bio"],"user_id":"bob"}`, nothingFound)
-	w.wantToolResults("list_dialogs", `{"dialog":1,"chat":"Harbour"}`)
+	w.wantToolResults("list_dialogs", `{"dialog":1,"chat":"Harbour","unread":2}`)
 	w.wantToolResults("list_events", `{"source":1,"dialog":1,"chat":"Harbour","is_the_asker":true,"text":"Paddle","zone":"UTC"}`)
 	w.wantToolResults(`search_messages {"words":"ferry","dialog":2}`, nothingFound)
 	w.wantToolResults(`search_messages {"words":7}`, `{"note":"The arguments do not fit the tool."}`)

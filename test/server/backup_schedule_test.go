@@ -47,7 +47,7 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 	s.Close(t)
 
 	s = startServerLater(t, s.Dir, 40*24*time.Hour)
-	last := s.awaitBackups(t, 2)[0]
+	last := s.awaitBackups(t, 1)[0] // The named backup has expired too.
 	wantContains(t, "the warnings", fmt.Sprint(s.Notices()), "last successful backup is 1 month old", "older than backup.max_age")
 	if at := s.metric(t, "kith_backup_last_success_timestamp_seconds", ""); at != float64(last.At.Unix()) ||
 		s.metric(t, "kith_backup_overdue_seconds", "") == 0 {
@@ -55,8 +55,8 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 	}
 	s.backUp(t, "")
 	s.backUp(t, "") // Both backups usually start within the same second.
-	if all := s.awaitBackups(t, 3); all[2].Name != "named" {
-		t.Errorf("the backups are %+v, want two new ones and the named one", all)
+	if all := s.awaitBackups(t, 2); !all[1].At.After(last.At) {
+		t.Errorf("the backups are %+v, want only the two new ones", all)
 	}
 }
 
