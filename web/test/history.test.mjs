@@ -108,8 +108,18 @@ browserTest('who reads old messages and writes sees what they wrote', async (fix
   for (let i = 0; i < 80; i++) await bob.says(talk, `m-${i}`);
   await ann.opens('Bob'); // The chat opens at the first unread message.
   await until(true, () => isInView(ann, 'm-1'));
-  await ann.writes('All of this is news to me');
-  await until(true, () => isInView(ann, 'All of this is news to me'));
+  await ann.page.locator('.jump-buttons [data-to=down]').click();
+  await until(0, async () => (await ann.dialog(talk)).state.unread ?? 0);
+  for (const missed of ['', 'One more thing']) {
+    await ann.log.evaluate((box) => box.scrollBy(0, -box.clientHeight));
+    await ann.page.locator('.jump-buttons [data-to=down]').waitFor();
+    if (missed) {
+      await bob.says(talk, missed); // It fits on the screen with the reply, so the send skips nothing.
+      await ann.sees(missed);
+    }
+    await ann.writes(`Noted ${missed.length}`);
+    await until(true, () => isInView(ann, `Noted ${missed.length}`));
+  }
 });
 
 for (const [count, where] of [

@@ -217,3 +217,38 @@ browserTest('the badge of a thread goes when its first message is deleted for th
   await ann.call('Messages.Delete', { conversation_id: club, seqs: [seq] });
   await until('Kith', () => ann.page.title());
 });
+
+for (const place of ['group', 'direct chat', 'thread']) {
+  browserTest(`a send in a ${place} skips no unread messages`, async (fixture) => {
+    const ann = await fixture.person('Ann', { viewport: { width: 390, height: 780 } });
+    const bob = await fixture.apiUser('Bob');
+    const { page } = ann;
+    const chat = place === 'direct chat' ? await fixture.direct(ann, bob) : await fixture.group('Club', bob, ann);
+    const root = place === 'thread' && { conversation_id: chat, seq: await ann.says(chat, 'Plans') };
+    const conversation_id = root ? (await bob.call('Threads.Open', root)).thread.thread_id : chat;
+    const mention = { type: 'mention', offset: 0, length: 3, value: ann.id };
+    for (let i = 0; i < 28; i++) {
+      const text = { text: `Ann, note ${i}\nb\nc\nd`, entities: i === 14 ? [mention] : [] };
+      await bob.call('Messages.Send', { conversation_id, content: { text } });
+    }
+    await ann.opens(place === 'direct chat' ? 'Bob' : 'Club');
+    if (root) await page.getByText('28 replies').click();
+    const scope = root ? page.getByRole('region', { name: 'Thread', exact: true }) : page;
+    const down = scope.locator('.jump-buttons [data-to=down]');
+    await down.getByText(/^2[0-7]$/).waitFor();
+
+    await scope.getByRole('textbox').fill('hello');
+    await button(scope, 'Send').click();
+    const last = async () => (await bob.call('Messages.History', { conversation_id })).events.at(-1);
+    await until(ann.id, async () => (await last()).by);
+    await bob.says(conversation_id, 'Welcome');
+    await down.getByText(/^2\d$/).waitFor();
+    if (place === 'group') assert.equal((await ann.dialog(chat)).state.mentions, 1);
+    if (!root) assert.ok((await ann.dialog(chat)).state.unread >= 20);
+
+    await down.click();
+    await scope.getByRole('log').getByText('hello').waitFor();
+    await down.waitFor({ state: 'detached' });
+    if (!root) await until(0, async () => (await ann.dialog(chat)).state.unread ?? 0);
+  });
+}

@@ -38,6 +38,12 @@ export class Scroller {
    */
   scrolled = () => (this.was.top < 0 ? 0 : this.box.scrollTop - this.was.top);
 
+  /** showsAtEnd reports whether a message would be in view if the list were scrolled to the bottom. */
+  showsAtEnd(seq: number): boolean {
+    const top = this.find(seq)?.getBoundingClientRect().top ?? -Infinity;
+    return top - this.below() >= this.box.getBoundingClientRect().top;
+  }
+
   /** leave discards the anchors and the saved scroll position before a jump. */
   leave(toEnd: boolean) {
     this.atEnd = toEnd;

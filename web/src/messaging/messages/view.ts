@@ -402,11 +402,15 @@ export class HistoryView {
   }
 
   /**
-   * wrote scrolls to the bottom when the user sends a message. `at` is the time of their latest pending
-   * message.
+   * wrote scrolls to the bottom when the user sends a message, unless that would skip unread messages. `at` is
+   * the time of their latest pending message.
    */
   wrote(at: number) {
-    if (at > this.written && this.drawn) this.toNow();
+    if (at > this.written && this.drawn) {
+      const unread = this.unread();
+      if (unread === Infinity) this.toNow();
+      else if (this.atNow() && this.page.showsAtEnd(unread)) this.toEnd();
+    }
     this.written = Math.max(this.written, at);
   }
 
