@@ -163,3 +163,35 @@ browserTest('form drafts: a voice recording survives a reload and Discard', asyn
     (await bob.call('Messages.History', { conversation_id })).events?.at(-1).body.content?.voice;
   await until(true, async () => (await voice())?.duration_ms >= 1000);
 });
+
+browserTest('form drafts: a caption survives a reload, and is gone once it is sent', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', phone), await fixture.apiUser('Bob')];
+  const { page } = ann;
+  const caption = page.getByRole('dialog').getByRole('textbox');
+  const photo = await sampleImage('bay', 300, 200);
+  const pickPhoto = async () => {
+    await button(page, 'Add').click();
+    await chooseFiles(page, page.getByText('Photo or video'), photo);
+  };
+  await fixture.group('Club', bob, ann);
+  await ann.opens('Club');
+  await pickPhoto();
+  await caption.fill('The bay at dawn');
+  await page.reload();
+  await until('The bay at dawn', () => ann.field.inputValue());
+  await pickPhoto();
+  await until('The bay at dawn', () => caption.inputValue());
+  await button(page.getByRole('dialog'), 'Send').click();
+  await ann.sees('The bay at dawn');
+  await until('', () => ann.field.inputValue());
+
+  // A draft that is too long for a caption stays in the composer.
+  const long = 'word '.repeat(300);
+  await ann.field.fill(long);
+  await pickPhoto();
+  await caption.fill('The bay at dusk');
+  await reloadOnceStored(ann, 'The bay at dusk');
+  await until(long, () => ann.field.inputValue());
+  await pickPhoto();
+  await until('The bay at dusk', () => caption.inputValue());
+});

@@ -1,7 +1,7 @@
 // The sheet that previews selected files and offers send options.
 
 import { signal, useSignal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
@@ -17,6 +17,7 @@ import type { Dialog } from '../../store/dialog.ts';
 import { formatBytes, t } from '../../i18n/index.ts';
 import { maxEncryptedBytes } from '../../store/message-content.ts';
 import { FileRow } from './document.tsx';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { openFilePicker } from '../../components/file-picker.ts';
 import { inspectFile, looksLikeMedia, type PickedFile } from './inspect.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
@@ -63,15 +64,34 @@ export async function openSendSheet(dialog: Dialog, files: File[], documents: bo
 const unfit = (file: File) =>
   !file.size ? strings.empty : file.size > largest.value ? strings.tooLarge(formatBytes(largest.value)) : '';
 
+/**
+ * useCaption returns the caption, and a function that deletes its stored copy. The caption is the chat's draft, so it is
+ * in the composer after Back or a reload. If the draft is too long for a caption, the caption is a form draft instead,
+ * except in an encrypted chat: form drafts are stored outside the encryption engine.
+ */
+function useCaption(conversation: number) {
+  const form = `caption ${conversation}`;
+  const { text = '', entities = [] } = useMemo(() => draftIn(conversation), []);
+  const fits = text.length <= longestCaption;
+  const local = useSignal<RichText>(fits ? { text, marks: entities } : { text: '' });
+  const stored = useDraft<RichText>(form, 'text', { text: '' });
+  const typed = local.value;
+  const initial = useRef(typed);
+  useLayoutEffect(() => {
+    if (!fits || typed === initial.current) return;
+    setDraft(conversation, typed.text ? { text: typed.text, entities: [...(typed.marks ?? [])] } : { text, entities });
+  }, [typed]);
+  const clear = () => {
+    if (fits) setDraft(conversation, { text: '', entities: [] });
+    else clearDraft(form);
+  };
+  return [fits || isEncrypted(conversation) ? local : stored, clear] as const;
+}
+
 function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
   const conversation = d.conversation_id!;
-  const { text: draft = '', entities } = draftIn(conversation);
-  const drafted = draft.length <= longestCaption; // Use the draft as the caption if it fits.
-  const [caption, documents, once] = [
-    useSignal<RichText>(drafted ? { text: draft, marks: entities } : { text: '' }),
-    useSignal(asDocuments),
-    useSignal(false),
-  ];
+  const [caption, clearCaption] = useCaption(conversation);
+  const [documents, once] = [useSignal(asDocuments), useSignal(false)];
   /** Once the user has asked to send, `pendingParser` holds the function that parses the caption. */
   const pendingParser = useSignal<typeof parseMarkdown | undefined>(undefined);
   const submit = (e: Event, parse = parseMarkdown) => {
@@ -79,7 +99,6 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     pendingParser.value = parse;
   };
   const original = useSignal(false);
-  const sent = useRef(false);
   const field = useRef<HTMLTextAreaElement>(null);
   const tools = useTextTools(field, caption.value, (next) => {
     caption.value = next;
@@ -103,8 +122,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     if (!all.length || notOnce) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => composerField()?.focus()); // Runs after the sheet restores focus.
-    sent.current = true;
-    if (drafted) setDraft(conversation, { text: '', entities: [] });
+    clearCaption();
     sendFiles(conversation, all as PickedFile[], {
       caption: asText(parse(caption.value)),
       documents: documents.value,
@@ -115,9 +133,6 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   useEffect(
     () => () => {
       if (!document.querySelector('.send-form')) offered.value = [];
-      const { text, marks = [] } = caption.value;
-      // A caption that was not sent goes back to the composer.
-      if (!sent.current && drafted && text && text !== draft) setDraft(conversation, { text, entities: [...marks] });
     },
     [],
   );
