@@ -3,14 +3,15 @@
 
 import { consents } from './consents.ts';
 
-/** The consent version that the on-screen text describes. */
-const version = 1;
+/** The version of each consent that the on-screen text describes. */
+const versions = { listed_page: 1, recommendations: 2, browsing_recommendations: 1, marketing: 1 };
 
 /**
  * consentSetting returns the state and setter for a consent switch. `on` is undefined until the consents
  * have loaded.
  */
-export function consentSetting(purpose: 'listed_page' | 'recommendations' | 'browsing_recommendations' | 'marketing') {
+export function consentSetting(purpose: keyof typeof versions) {
+  const version = versions[purpose];
   const known = consents.value.find((c) => c.purpose === purpose);
   const set = (on: boolean) =>
     void (
