@@ -111,7 +111,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 		c.queued.effects = append(c.queued.effects, c.oracle.observeRights(ref, j, env.Now, out))
 	}
 	switch {
-	case jobName(j) == "TenantDirectory.Reserve", jobName(j) == "EncryptedFiles.Create": // A Step sent it, not a client.
+	case slices.Contains(sentBySteps, jobName(j)):
 	case c.w.cluster != nil:
 		c.w.cluster.observe(j.Call(), out)
 	case j.Call() != nil:
@@ -280,6 +280,9 @@ func (c *checker) onReply(res entity.Result) {
 		c.guardianCode = reply.Code
 	}
 }
+
+// sentBySteps lists the commands that reach an entity as calls, but come from another Step instead of a client.
+var sentBySteps = []string{"TenantDirectory.Reserve", "EncryptedFiles.Create", "Threads.ReserveSlowMode"}
 
 // checkOrder checks that an entity processes the calls of a device in the order in which they
 // were sent.
