@@ -119,6 +119,9 @@ func validate(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.Content, error) {
 		case utf8.RuneCountInString(q.Explanation) > maxExplanationChars:
 			return nil, errQuizExplanationTooLong.With(maxExplanationChars)
 		}
+		if err := conversation.RequireContent(tx, pb.TextContent(q.Explanation)); err != nil {
+			return nil, err
+		}
 	}
 	message := text(req)
 	return message, conversation.ValidateContent(tx, message, conversation.PollEntityType)
