@@ -8,6 +8,16 @@ import (
 // A member clears the history for themselves by advancing Member.hidden_through, so the cost is independent of
 // the number of messages. Member.readable stays unchanged, because it also records the membership.
 
+// ClearOwnHistory is HideThrough for the caller. It also updates their devices, and erases what nobody else has kept.
+func ClearOwnHistory(tx *entity.Tx, me *pb.Member, seq uint64, deleteChat bool) {
+	before := me.HiddenThrough
+	through := HideThrough(tx, me, seq, deleteChat)
+	tx.Tell(tx.Caller().Ref(), &pb.SyncHiddenRequest{ConversationId: tx.Self().ID, Through: through, DeleteChat: deleteChat})
+	if through > before && ErasesCleared(tx) {
+		tx.Continue(&pb.EraseClearedPageRequest{After: before, Through: through})
+	}
+}
+
 // HideThrough deletes the events up to seq for m only, and returns m's new hidden_through. It leaves the read
 // marker unchanged, because a peer can observe it.
 func HideThrough(tx *entity.Tx, m *pb.Member, seq uint64, deleteChat bool) uint64 {

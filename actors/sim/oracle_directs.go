@@ -200,6 +200,7 @@ func (o *oracle) recordBlock(t *conversationModel, user string, req *pb.SetDirec
 }
 
 func (o *oracle) recordDecline(t *conversationModel, user string) {
+	o.recordClearHistory(t, user, &pb.ClearHistoryRequest{})
 	if t.isMember(user) {
 		if t.direct.waits != user {
 			o.w.fail("%s: %s declined a conversation that is not a request", t.ref, user)

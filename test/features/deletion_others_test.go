@@ -293,6 +293,27 @@ func TestDeletion_OwnersErasureKeepsFormerAdminsPosts(t *testing.T) {
 	}
 }
 
+func TestDeletion_ChatContinuesWithoutSuccessor(t *testing.T) {
+	t.Parallel()
+	f := newChatFixture(t)
+	group, channel := f.CreateGroup(f.ann), f.createChannel(f.ann)
+	f.Join(f.bob, group)
+	f.Join(f.bob, channel)
+	f.Send(f.bob, group, "before")
+	f.Block(f.bob, f.ann)
+	f.DeleteAccount(f.ann)
+	f.WaitAndSettle(time.Minute)
+	f.Send(f.bob, group, "after")
+	if got := f.texts(f.bob, group); !slices.Equal(got, []string{"before", "after"}) {
+		t.Errorf("the group has %q, want both of bob's messages", got)
+	}
+	for _, chat := range []uint64{group, channel} {
+		if info := do[*pb.GetGroupResponse](f.server, f.bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: chat}); info.Role != pb.Role_MEMBER {
+			t.Errorf("bob's role = %v, want MEMBER", info.Role)
+		}
+	}
+}
+
 func TestDeletion_LastMembersExitKeepsPosts(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 2)

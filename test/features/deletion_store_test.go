@@ -141,6 +141,25 @@ func TestDeletion_ErasureOfLastReaderErasesDirectChat(t *testing.T) {
 	}
 }
 
+func TestDeletion_DeclinedRequestIsDeleted(t *testing.T) {
+	t.Parallel()
+	for _, blocksFirst := range []bool{false, true} {
+		s := newServer(t)
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		chat := do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
+		s.Send(bob, chat, "unwanted words")
+		if blocksFirst {
+			s.Block(ann, bob)
+		}
+		do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: chat})
+		if slices.Contains(s.texts(ann, chat), "unwanted words") || !slices.Contains(s.texts(bob, chat), "unwanted words") {
+			t.Errorf("ann has %q and bob has %q, want the message only for bob", s.texts(ann, chat), s.texts(bob, chat))
+		}
+		do[*pb.ClearHistoryResponse](s, bob, "Messages.ClearHistory", &pb.ClearHistoryRequest{ConversationId: chat, DeleteChat: true})
+		s.wantErased("unwanted words")
+	}
+}
+
 func TestDeletion_DeletedFileLeavesNoNameOrPreview(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)

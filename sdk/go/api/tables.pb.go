@@ -444,8 +444,8 @@ var DirectsAccept = Method[AcceptDirectRequest, AcceptDirectResponse]{MethodInfo
 
 // DirectsDecline declines a message request, or deletes the caller's dialog with a user they have blocked. The
 // other user is not notified, and their messages are not delivered until the caller opens the
-// conversation again. Deleting a dialog with a blocked user permanently removes its history for the
-// caller. For an open conversation, it fails with `not_message_request`.
+// conversation again. In both cases, the history is permanently deleted for the caller. For an open
+// conversation, it fails with `not_message_request`.
 var DirectsDecline = Method[DeclineDirectRequest, DeclineDirectResponse]{MethodInfo{Name: "Directs.Decline"}}
 
 // DirectsClear deletes the history of a direct conversation for both users, and sends MessagesExpired to their

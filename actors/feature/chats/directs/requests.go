@@ -93,15 +93,17 @@ func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectRespon
 	if err != nil {
 		return nil, err
 	}
-	switch conversation.SideOf(tx, me) {
-	case pb.Side_SIDE_UNSPECIFIED:
+	side := conversation.SideOf(tx, me)
+	if side == pb.Side_SIDE_UNSPECIFIED {
 		return nil, errNotMessageRequest
-	case pb.Side_ASKED:
+	}
+	conversation.ClearOwnHistory(tx, me, tx.Head().Seq, false)
+	if side == pb.Side_ASKED {
 		key := accessKey(tx, me.UserId)
 		access := accessRows.Edit(tx, key)
 		access.Declined = true
 		accessRows.Put(tx, key, access)
-	case pb.Side_CLOSED:
+	} else {
 		conversation.DiscardHistory(tx, me)
 	}
 	return &pb.DeclineDirectResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, true)

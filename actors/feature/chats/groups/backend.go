@@ -74,7 +74,7 @@ func mayAddDirectly(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, 
 	return &pb.MayAddResponse{Yes: !user.IsMinor(v) || user.May(v, owner, pb.PrivacyAction_INVITE).Allowed}, nil
 }
 
-// ownerOf returns the owner's user ID, or "" if the conversation has no members.
+// ownerOf returns the owner's user ID, or "" if there is no owner.
 func ownerOf(v entity.Viewer) string {
 	for m := range conversation.Moderators(v) {
 		if m.GetRole() == pb.Role_OWNER {

@@ -17,8 +17,8 @@ const maxSuccessorsScanned = 500
 // maxSuccessorsAsked limits the candidates that are checked for a block of the departing owner.
 const maxSuccessorsAsked = 20
 
-// beforeForgetPerson removes an erased user from the conversation. If they are the owner and there is no
-// successor, the conversation is abandoned.
+// beforeForgetPerson removes an erased user from the conversation. Only a page ends with its owner. Any other
+// conversation continues, even without a successor, so that its members keep what they wrote.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
 	if conversation.IsManaged(info) {
@@ -33,10 +33,11 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		conversation.DeleteDetails(tx)
 		conversation.ClearAdminLog(tx)
 	}
-	if !transferOwnership(tx, erased) {
+	if info.Type == pb.Conversation_PAGE && erased.Role == pb.Role_OWNER && info.Members > 1 {
 		abandon(tx)
 		return nil
 	}
+	transferOwnership(tx, erased)
 	tx.EmitLast(exitEvent(tx, &pb.MemberLeft{UserId: erased.UserId}), req.User)
 	return nil
 }

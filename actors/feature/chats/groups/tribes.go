@@ -23,11 +23,8 @@ func evict(tx *entity.Tx, req *pb.EvictRequest) (*pb.EvictResponse, error) {
 }
 
 func removeAsIfLeft(tx *entity.Tx, m *pb.Member) {
-	if transferOwnership(tx, m) {
-		conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
-	} else {
-		abandon(tx)
-	}
+	transferOwnership(tx, m)
+	conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
 	reviewInvitations(tx, m)
 }
 

@@ -19,12 +19,7 @@ func clearHistory(tx *entity.Tx, req *pb.ClearHistoryRequest) (*pb.ClearHistoryR
 	if conversation.HasPosts(tx) || conversation.IsThread(tx) || conversation.Of(tx).Type == pb.Conversation_ROOM {
 		return nil, errClearHistoryUnsupported
 	}
-	before := me.HiddenThrough
-	through := conversation.HideThrough(tx, me, cmp.Or(req.Through, tx.Head().Seq), req.DeleteChat)
-	tx.Tell(tx.Caller().Ref(), &pb.SyncHiddenRequest{ConversationId: req.ConversationId, Through: through, DeleteChat: req.DeleteChat})
-	if through > before && conversation.ErasesCleared(tx) {
-		tx.Continue(&pb.EraseClearedPageRequest{After: before, Through: through})
-	}
+	conversation.ClearOwnHistory(tx, me, cmp.Or(req.Through, tx.Head().Seq), req.DeleteChat)
 	return &pb.ClearHistoryResponse{}, nil
 }
 

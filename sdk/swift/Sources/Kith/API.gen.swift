@@ -140,8 +140,8 @@ extension API {
         public static var accept: APIMethod<AcceptDirectRequest, AcceptDirectResponse> { APIMethod("Directs.Accept") }
         /// Directs.Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The
         /// other user is not notified, and their messages are not delivered until the caller opens the
-        /// conversation again. Deleting a dialog with a blocked user permanently removes its history for the
-        /// caller. For an open conversation, it fails with `not_message_request`.
+        /// conversation again. In both cases, the history is permanently deleted for the caller. For an open
+        /// conversation, it fails with `not_message_request`.
         public static var decline: APIMethod<DeclineDirectRequest, DeclineDirectResponse> { APIMethod("Directs.Decline") }
         /// Directs.Clear deletes the history of a direct conversation for both users, and sends MessagesExpired to their
         /// devices. Forwarded copies are revoked, and concurrently sent messages are kept. A peer who has blocked
@@ -12177,7 +12177,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "631cd90b663c88b0"
+    static let schemaVersion = "92392d1c1cec9ead"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

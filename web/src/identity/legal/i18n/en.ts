@@ -172,7 +172,7 @@ export const en = {
   goes: [
     'Your profile, contacts, settings and drafts',
     'Your username and phone number, which become available to others',
-    'Your group and channel memberships. Your groups get a new owner, and your channels with no admin are closed',
+    'Your group and channel memberships. Your groups and channels continue, with a new owner if a member qualifies',
   ],
   developerData: [
     'Your contact details',

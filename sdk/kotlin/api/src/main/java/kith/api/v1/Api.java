@@ -545,7 +545,7 @@ public final class Api {
       return new Method<>("Directs.Accept", AcceptDirectRequest.getDefaultInstance(), AcceptDirectResponse.getDefaultInstance(), 0, 1, 2);
     }
 
-    /** Directs.Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The other user is not notified, and their messages are not delivered until the caller opens the conversation again. Deleting a dialog with a blocked user permanently removes its history for the caller. For an open conversation, it fails with `not_message_request`. */
+    /** Directs.Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The other user is not notified, and their messages are not delivered until the caller opens the conversation again. In both cases, the history is permanently deleted for the caller. For an open conversation, it fails with `not_message_request`. */
     public static Method<DeclineDirectRequest, DeclineDirectResponse> decline() {
       return new Method<>("Directs.Decline", DeclineDirectRequest.getDefaultInstance(), DeclineDirectResponse.getDefaultInstance(), 0, 1, 2);
     }
