@@ -195,3 +195,17 @@ browserTest('form drafts: a caption survives a reload, and is gone once it is se
   await pickPhoto();
   await until('The bay at dusk', () => caption.inputValue());
 });
+
+browserTest('form drafts: an edit in progress survives a reload, until it is saved', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
+  await ann.says(talk, 'helo');
+  await ann.chooses('Edit', 'helo');
+  await ann.field.fill('A long rewrite');
+  await reloadOnceStored(ann, 'A long rewrite');
+  await until('A long rewrite', () => ann.field.inputValue());
+  await button(ann.page, 'Save').click();
+  await ann.sees('A long rewrite');
+  await ann.seesNoMore('helo');
+  await until('', () => ann.field.inputValue());
+  await until(false, async () => (await ann.storedData()).includes('"value":{"seq"'));
+});

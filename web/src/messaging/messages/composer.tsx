@@ -42,6 +42,7 @@ import { useTextTools } from '../../components/text/text-tools.tsx';
 import { useMentions } from './mentions.tsx';
 import { sendMenu, sendLater, type SendOptions } from './schedule.ts';
 import { useSlowMode } from './slow-mode.ts';
+import { useStoredEdit } from './stored-edit.ts';
 import { stillEditable } from '../../store/message-limits.ts';
 import { isPoll } from './polls.ts';
 import { isThread } from '../../store/threads.ts';
@@ -172,6 +173,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
     caret.current = undefined;
   }, [text, conversation]);
   useLayoutEffect(() => () => saveDraft(conversation), [conversation]);
+  useStoredEdit(conversation, editing(conversation));
   useEffect(() => {
     const isStepping = inThread && document.activeElement?.closest('[role=search]'); // Enter must go to the next result.
     if (!isStepping) focusComposer();
