@@ -32,6 +32,8 @@ func (d *driver) planImport() {
 	d.pause()
 	d.planOwn(key, &pb.ImportRepliesRequest{ConversationId: chat, Seq: 3, Messages: messages})
 	d.pause()
+	d.planOwn(key, &pb.FindImportedRequest{ConversationId: chat, SourceIds: []string{"0"}})
+	d.planOwn(key, &pb.ListImportedAuthorsRequest{ConversationId: chat})
 
 	claim := &pb.ClaimAuthorRequest{ConversationId: chat}
 	decision := &pb.DecideClaimRequest{ConversationId: chat, UserId: users[1], Confirm: true}

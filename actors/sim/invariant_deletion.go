@@ -189,18 +189,17 @@ func (c *checker) isReadable(rows *Model, key string) bool {
 	return c.isMessageReadable(rows, entity.RefOfKey([]byte(key)), seqOf([]byte(key)))
 }
 
+// isMessageReadable is isReadable for a message. A reply is unreadable once its root has expired.
 func (c *checker) isMessageReadable(rows *Model, ref entity.Ref, seq uint64) (readable bool) {
-	switch info := infoOf(rows, ref); info.Type {
-	case pb.Conversation_THREAD:
+	info := infoOf(rows, ref)
+	if info.Type == pb.Conversation_THREAD {
 		return c.isMessageReadable(rows, entity.Conversation(ref.Tenant, info.ParentId), info.Post)
-	case pb.Conversation_DIRECT, pb.Conversation_SAVED:
-	default:
-		if info.Members > 0 && info.DissolvedAt == 0 {
-			return true
-		}
 	}
+	isPersonal := info.Type == pb.Conversation_DIRECT || info.Type == pb.Conversation_SAVED
+	isJoinable := !isPersonal && info.Members > 0 && info.DissolvedAt == 0
 	c.w.reg.Browse(rows, ref, c.w.core.Policy(ref.Tenant), func(v *entity.View) {
-		readable = v.Event(seq) != nil && slices.ContainsFunc(userIDs, func(user string) bool { return v.ReadScope(v.Person(user)).Allows(seq) })
+		mayRead := func(user string) bool { return v.ReadScope(v.Person(user)).Allows(seq) }
+		readable = v.Event(seq) != nil && (isJoinable || slices.ContainsFunc(userIDs, mayRead))
 	})
 	return readable
 }
