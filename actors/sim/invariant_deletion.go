@@ -44,6 +44,7 @@ type tellID struct {
 
 // A cause is the action from which a Step descends. It is zero for a timer, since content may expire.
 type cause struct {
+	target    uint64 // the author of the message that the call named
 	user      uint64
 	what      string
 	confirmed bool
@@ -77,6 +78,9 @@ func (c *checker) observeDeletion(ref entity.Ref, j *host.Job, out *entity.Outco
 	added := c.addedContent(ref, j, out)
 	missed := slices.DeleteFunc(slices.Clone(lost), func(key string) bool { return !c.isReadable(c.current, key) })
 	why := m.causeOf(ref, j, out)
+	if j.Call() != nil {
+		why.target = c.revokedAuthor(ref, out)
+	}
 	for _, tell := range out.Tells {
 		m.causes[tellID{tell.From, tell.Number}] = why
 	}
@@ -87,7 +91,7 @@ func (c *checker) observeDeletion(ref entity.Ref, j *host.Job, out *entity.Outco
 		isTargeted := isCall && !slices.ContainsFunc(lost, func(key string) bool { return m.authors[key] == why.user })
 		for _, key := range missed {
 			author, tracked := m.authors[key]
-			if tracked && why.user != 0 && author != why.user && !why.confirmed && !isTargeted && !m.isErased(ref.Tenant, author) {
+			if tracked && why.user != 0 && author != why.user && author != why.target && !why.confirmed && !isTargeted && !m.isErased(ref.Tenant, author) {
 				c.w.fail("%s: %s removed row %x, which another user wrote", ref, why.what, key)
 			}
 		}
@@ -104,6 +108,21 @@ func (c *checker) observeDeletion(ref entity.Ref, j *host.Job, out *entity.Outco
 			}
 		}
 	}
+}
+
+// revokedAuthor returns the author of the message that a Step revokes, or 0.
+func (c *checker) revokedAuthor(ref entity.Ref, out *entity.Outcome) (author uint64) {
+	for _, e := range out.Events {
+		if revoked, ok := e.Body.(*pb.MessageRevoked); ok {
+			c.w.reg.Browse(c.current, ref, c.w.core.Policy(ref.Tenant), func(v *entity.View) {
+				if message := v.Event(revoked.Seq); message != nil && message.By != "" {
+					author = v.Person(message.By).Number
+				}
+			})
+			break
+		}
+	}
+	return author
 }
 
 func (m *deletionModel) causeOf(ref entity.Ref, j *host.Job, out *entity.Outcome) cause {
