@@ -72,6 +72,9 @@ export interface ThreadContext {
   total: number;
 }
 
+/** pendingComments returns the unsent comments for a post's list. A deleted post shows them above it instead. */
+const pendingComments = ({ item, thread }: ThreadContext) => (item.deleted ? [] : pending('Messages.Send', thread));
+
 export function OpenPost({
   conversation: conversation_id,
   seq,
@@ -121,6 +124,7 @@ export function OpenPost({
     if (event.type === 'AccessChanged' && event.conversation === thread) throttled(renew, thread);
   });
   const unsent = withoutEdit(begun.value).text;
+  const isGone = item === null || item?.deleted;
   const inPublic = item?.readers?.kind === 'PUBLIC';
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (
@@ -136,6 +140,21 @@ export function OpenPost({
       <div class="scroll">
         <div class="wall">
           <div class="stack">
+            {item === null && (
+              <EmptyState icon="lock" title={strings.notForYou} description={strings.notForYouDescription} />
+            )}
+            {isGone && thread ? <FailedItems all={pending('Messages.Send', thread)} /> : null}
+            {isGone && unsent && (
+              <article class="card post-card" aria-label={t.wasNotSent}>
+                <p class="plain-text">{unsent}</p>
+                <footer class="actions send-status">
+                  <p class="small faint">{t.wasNotSent}</p>
+                  <button class="button little" onClick={() => void navigator.clipboard.writeText(unsent)}>
+                    {t.copy}
+                  </button>
+                </footer>
+              </article>
+            )}
             {item && (
               <Post item={item} renew={renew} rights={rights}>
                 {thread ? (
@@ -154,21 +173,6 @@ export function OpenPost({
                   <></>
                 )}
               </Post>
-            )}
-            {item === null && (
-              <EmptyState icon="lock" title={strings.notForYou} description={strings.notForYouDescription} />
-            )}
-            {item === null && thread ? <FailedItems all={pending('Messages.Send', thread)} /> : null}
-            {item === null && unsent && (
-              <article class="card post-card" aria-label={t.wasNotSent}>
-                <p class="plain-text">{unsent}</p>
-                <footer class="actions send-status">
-                  <p class="small faint">{t.wasNotSent}</p>
-                  <button class="button little" onClick={() => void navigator.clipboard.writeText(unsent)}>
-                    {t.copy}
-                  </button>
-                </footer>
-              </article>
             )}
             {item === undefined && !connected.value && (
               <EmptyState icon="clock" title={t.offline} description={strings.needsConnection} />
@@ -280,7 +284,7 @@ function Comments({
     deletes: list?.page.deletes,
   };
   const sending = usePendingItems(
-    pending('Messages.Send', thread).filter(
+    pendingComments(talk).filter(
       (s) => !talk.parents.has(s.request.reply?.seq ?? 0) && !list?.items.some((c) => c.seq === s.request.reply?.seq),
     ),
     newest,
@@ -357,9 +361,7 @@ function Branch({
   renew: () => Promise<void>;
 }) {
   talk.parents.set(c.seq!, c.seq!);
-  const sending = pending('Messages.Send', talk.thread).filter(
-    (s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq,
-  );
+  const sending = pendingComments(talk).filter((s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq);
   const opened = useSignal(false);
   const shown = useRef(false); // Once expanded, the replies stay expanded.
   shown.current ||=
