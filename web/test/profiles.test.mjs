@@ -183,7 +183,10 @@ browserTest('who deletes their account is gone for everybody at once, and from t
   await ann.page.getByRole('button', { name: 'Delete account' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Delete account' });
   const sure = sheet.getByRole('button', { name: 'Delete account' });
-  await sheet.getByRole('list', { name: 'What’s deleted' }).getByText('All messages you sent').waitFor();
+  await sheet
+    .getByRole('list', { name: 'What’s deleted' })
+    .getByText('All messages, posts and files you sent')
+    .waitFor();
   await fixture.screenshot(ann, 'delete-account');
   await sheet.getByRole('textbox').fill('0');
   assert.equal(await sure.isEnabled(), false, 'a wrong code confirms nothing');
