@@ -69,12 +69,16 @@ func ErasesCleared(v entity.Viewer) bool {
 }
 
 // ClearedByAll reports whether a cleared message must be erased, because every member has cleared or deleted
-// it. It ignores assistants.
+// it. It ignores assistants. Until a user is erased, a member who cannot read the message still counts, because erasing
+// it would reveal their block.
 func ClearedByAll(v entity.Viewer, seq uint64) bool {
 	if !ErasesCleared(v) {
 		return false
 	}
 	for _, m := range Members.Scan(v, nil) {
+		if Of(v).Erased > 0 && !(entity.ReadScope{Intervals: m.Readable}).Allows(seq) {
+			continue
+		}
 		if seq > m.HiddenThrough && !entity.IsAutomated(m.UserId) && !Hidden.Has(v, pb.HiddenMessageKey{Member: m.Number, Seq: seq}) {
 			return false
 		}
@@ -85,7 +89,10 @@ func ClearedByAll(v entity.Viewer, seq uint64) bool {
 // ReviewCleared erases the messages of a direct conversation that only an erased member had kept.
 func ReviewCleared(tx *entity.Tx) {
 	info := Of(tx)
-	if info.GetType() == pb.Conversation_DIRECT && info.Erased > 0 && (info.HiddenThrough != 0 || HiddenCounts.Any(tx, nil)) && Members.Any(tx, nil) {
+	if info.GetType() != pb.Conversation_DIRECT || info.Erased == 0 || !Members.Any(tx, nil) {
+		return
+	}
+	if info.HiddenThrough != 0 || info.LatestFrom > 1 || info.Members == 0 || HiddenCounts.Any(tx, nil) {
 		tx.Continue(&pb.EraseClearedPageRequest{Through: tx.Head().Seq})
 	}
 }

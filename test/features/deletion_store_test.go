@@ -11,6 +11,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/featuretest"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 func (s *server) wantErased(texts ...string) {
@@ -139,6 +140,18 @@ func TestDeletion_ErasureOfLastReaderErasesDirectChat(t *testing.T) {
 	if got := f.texts(f.bob, chat); !slices.Equal(got, []string{"kept words"}) {
 		t.Errorf("the chat has %q, want the message that bob kept", got)
 	}
+}
+
+func TestDeletion_ErasureOfBlockerErasesWhatOnlyTheyKept(t *testing.T) {
+	t.Parallel()
+	f := newChatFixture(t)
+	f.SetLimits(map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": policy.Unlimited})
+	chat := f.OpenDirect(f.ann, f.bob)
+	f.Send(f.bob, chat, "cleared words")
+	f.Block(f.ann, f.bob)
+	do[*pb.ClearDirectResponse](f.server, f.bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
+	f.DeleteAccount(f.ann)
+	f.wantErased("cleared words")
 }
 
 func TestDeletion_DeclinedRequestIsDeleted(t *testing.T) {
