@@ -76,8 +76,8 @@ func (c *checker) observeDeletion(ref entity.Ref, j *host.Job, out *entity.Outco
 	m := &c.deletions
 	lost := c.lostContent(out.Writes)
 	added := c.addedContent(ref, j, out)
-	missed := slices.DeleteFunc(slices.Clone(lost), func(key string) bool { return !c.isReadable(c.current, key) })
 	why := m.causeOf(ref, j, out)
+	missed := slices.DeleteFunc(slices.Clone(lost), func(key string) bool { return !c.isReadable(c.current, key, why.user) })
 	if j.Call() != nil {
 		why.target = c.revokedAuthor(ref, out)
 	}
@@ -200,24 +200,25 @@ func isErasedWithUser(table string) bool {
 
 func seqOf(logKey []byte) uint64 { return binary.BigEndian.Uint64(logKey[len(logKey)-8:]) }
 
-// isReadable reports whether any user can read the content of a row, or could after joining its conversation.
-func (c *checker) isReadable(rows *Model, key string) bool {
+// isReadable reports whether any user can read the content of a row, or could after joining its conversation. It ignores
+// the user with the number except.
+func (c *checker) isReadable(rows *Model, key string, except uint64) bool {
 	if table, _ := c.w.reg.TableOf([]byte(key)); table != "Log" {
 		return true
 	}
-	return c.isMessageReadable(rows, entity.RefOfKey([]byte(key)), seqOf([]byte(key)))
+	return c.isMessageReadable(rows, entity.RefOfKey([]byte(key)), seqOf([]byte(key)), except)
 }
 
 // isMessageReadable is isReadable for a message. A reply is unreadable once its root has expired.
-func (c *checker) isMessageReadable(rows *Model, ref entity.Ref, seq uint64) (readable bool) {
+func (c *checker) isMessageReadable(rows *Model, ref entity.Ref, seq, except uint64) (readable bool) {
 	info := infoOf(rows, ref)
 	if info.Type == pb.Conversation_THREAD {
-		return c.isMessageReadable(rows, entity.Conversation(ref.Tenant, info.ParentId), info.Post)
+		return c.isMessageReadable(rows, entity.Conversation(ref.Tenant, info.ParentId), info.Post, except)
 	}
 	isPersonal := info.Type == pb.Conversation_DIRECT || info.Type == pb.Conversation_SAVED
 	isJoinable := !isPersonal && info.Members > 0 && info.DissolvedAt == 0
 	c.w.reg.Browse(rows, ref, c.w.core.Policy(ref.Tenant), func(v *entity.View) {
-		mayRead := func(user string) bool { return v.ReadScope(v.Person(user)).Allows(seq) }
+		mayRead := func(user string) bool { return v.Person(user).Number != except && v.ReadScope(v.Person(user)).Allows(seq) }
 		readable = v.Event(seq) != nil && (isJoinable || slices.ContainsFunc(userIDs, mayRead))
 	})
 	return readable
@@ -256,7 +257,7 @@ func (d *driver) findUnreadableContent() {
 		case !tracked || m.isErased(ref.Tenant, author) || info.Type == pb.Conversation_THREAD: // Authors can export their replies.
 		case info.Type == pb.Conversation_DIRECT && info.Erased == 0 && (info.Members < 2 || info.LatestFrom > 1):
 			// Erasing a message that the peer never received would reveal the peer's block.
-		case !c.isReadable(c.durable, key):
+		case !c.isReadable(c.durable, key, 0):
 			d.w.fail("%s: nobody can read %q, but it is still stored", ref, bytes.TrimSpace(contentPattern.Find(c.durable.rows[key])))
 		}
 	}
