@@ -85,6 +85,11 @@ func TestAlbums_FullAlbumWorksWithinMinimumLimits(t *testing.T) {
 	}
 	do[*pb.RevokeResponse](g.server, g.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: g.tribe, Seq: g.seq})
 	g.WaitAndSettle(time.Minute)
+	if n := g.countVisible(g.people[2]); n != 496 {
+		t.Errorf("the deleted album has %d items, want the 496 of other users", n)
+	}
+	do[*pb.RevokeResponse](g.server, g.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: g.tribe, Seq: g.seq, WithReplies: true})
+	g.WaitAndSettle(time.Minute)
 	files := do[*pb.ListFilesResponse](g.server, g.people[124], "Files.List", &pb.ListFilesRequest{}).Files
 	if n := g.CountRowsWith("canary"); n > 0 || len(files) > 0 {
 		t.Errorf("%d rows have a caption, and the last person has the files %v; want none", n, files)

@@ -57,7 +57,7 @@ func TestComments_AllAreDeletedWithPost(t *testing.T) {
 		}
 		do[*pb.SendResponse](d.server, d.people[i%4], "Messages.Send", req)
 	}
-	do[*pb.RevokeResponse](d.server, d.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.post})
+	do[*pb.RevokeResponse](d.server, d.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.post, WithReplies: true})
 	d.WaitAndSettle(time.Second)
 	if n := d.CountRowsWith("canary"); n > 0 {
 		t.Errorf("%d rows still have a comment", n)
