@@ -72,7 +72,7 @@ func ReviewReaders(tx *entity.Tx) {
 // scrubBatch is the number of events that one Step decodes to find names in them.
 const scrubBatch = 250
 
-// ScrubNames removes the conversation's former names and announcements from a range of its log, if its
+// ScrubNames removes the conversation's former names, announcements and details from a range of its log, if its
 // current name has been cleared. It returns the last seq processed.
 func ScrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	if info := Of(tx); info.GetName() != "" || info.GetType() == pb.Conversation_DIRECT {
@@ -104,7 +104,10 @@ func withoutName(e *entity.Event) entity.Message {
 		return body.ProtoReflect().New().Interface().(entity.Message)
 	case *pb.GroupChanged:
 		body = body.CloneVT()
-		body.Name, body.Announcement = "", ""
+		body.Name = ""
+		body.Username = ""
+		body.Announcement = ""
+		body.Details = nil
 		return body
 	}
 	return nil
