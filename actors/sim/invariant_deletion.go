@@ -218,7 +218,9 @@ func (c *checker) isMessageReadable(rows *Model, ref entity.Ref, seq, except uin
 	isPersonal := info.Type == pb.Conversation_DIRECT || info.Type == pb.Conversation_SAVED
 	isJoinable := !isPersonal && info.Members > 0 && info.DissolvedAt == 0
 	c.w.reg.Browse(rows, ref, c.w.core.Policy(ref.Tenant), func(v *entity.View) {
-		mayRead := func(user string) bool { return v.Person(user).Number != except && v.ReadScope(v.Person(user)).Allows(seq) }
+		mayRead := func(user string) bool {
+			return v.Person(user).Number != except && v.ReadScope(v.Person(user)).Allows(seq)
+		}
 		readable = v.Event(seq) != nil && (isJoinable || slices.ContainsFunc(userIDs, mayRead))
 	})
 	return readable
