@@ -46,7 +46,7 @@ const (
 var besideStore = []string{
 	Keys, Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
 	TenantsFile, RehearsalFile, RestoredSetFile, KeyVerifiedFile, KeyNetworksFile, keyring.FileName, keyring.CopyName,
-	Store + storage.TempSuffix, "lost+found",
+	Store + storage.TempSuffix, "lost+found", IncompleteRestoreFile,
 }
 
 // MayRestore returns an error unless dir is a safe restore destination. It may be absent, empty, or a data
