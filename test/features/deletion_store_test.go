@@ -199,7 +199,7 @@ func TestDeletion_DeletedFileLeavesNoNameOrPreview(t *testing.T) {
 // oldDissolution dissolves a group as earlier builds did, without erasing it. An unused internal method triggers it.
 var oldDissolution = entity.Feature{Name: "old dissolution", Parts: []entity.Part{
 	entity.Before(func(tx *entity.Tx, _ *pb.CloseOnceRequest) error {
-		seq := tx.EmitAnonymous(&pb.GroupPhotoChanged{}) // Any event will do, since changes expire from the log.
+		seq := tx.Emit(&pb.GroupPhotoChanged{}) // Only its author matters.
 		info := conversation.Info.Edit(tx)
 		info.DissolvedAt = seq
 		conversation.Info.Put(tx, info)
@@ -226,14 +226,16 @@ func TestDeletion_UpgradeErasesGroupsDeletedEarlier(t *testing.T) {
 	f.Join(f.cat, ownerless)
 	f.Send(f.cat, ownerless, "nobody deleted this")
 	f.Send(f.cat, live, "still in use")
-	do[*pb.LeaveResponse](f.server, f.cat, "Groups.Leave", &pb.LeaveRequest{ConversationId: ownerless})
-	f.DeleteAccount(dan)
-	for _, id := range []uint64{f.group, ownerless} {
-		call := &entity.Call{Method: reg.ByName("Files.CloseOnce"), To: entity.Conversation(1, id), Caller: f.bob, Req: &pb.CloseOnceRequest{}}
+	eve := f.SignUp("eve")
+	f.Join(eve, f.group)
+	f.DeleteAccount(eve) // An earlier erasure does not keep a deleted group.
+	for id, by := range map[uint64]entity.Caller{f.group: f.bob, ownerless: dan} {
+		call := &entity.Call{Method: reg.ByName("Files.CloseOnce"), To: entity.Conversation(1, id), Caller: by, Req: &pb.CloseOnceRequest{}}
 		if out, err := f.Call(call); err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)
 		}
 	}
+	f.DeleteAccount(dan) // Cat is an active member, but may have blocked Dan, which prevents succession.
 	f.WaitAndSettle(time.Minute)
 	if !slices.Contains(f.texts(f.cat, f.group), "the question") {
 		t.Fatal("the group was erased before the upgrade")

@@ -19,7 +19,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error
 	return &pb.DissolveResponse{}, nil
 }
 
-// abandon dissolves a conversation that has lost its owner. Nobody asked to delete it, so its history stays.
+// abandon dissolves a conversation that nobody asked to delete, so its history stays.
 func abandon(tx *entity.Tx) { disband(tx, &pb.GroupDissolved{Abandoned: true}) }
 
 // disband dissolves the conversation immediately, and updates the member rows in batches afterward.
@@ -77,25 +77,23 @@ func mayHaveLostOwner(tx *entity.Tx, info *pb.Conversation) bool {
 	case info.Type == pb.Conversation_CHANNEL:
 		return !conversation.EraseMessages.Of(tx) && conversation.Name(tx, 1) == ""
 	}
-	looked := 0
-	for _, row := range conversation.Numbers.Scan(tx, nil) {
-		if couldHaveInherited(tx, info, row.UserId) {
-			return false
-		}
-		looked++
-		if looked == maxSuccessorsScanned/2 {
-			return false // A group of this size has a successor.
-		}
+	last := tx.Event(info.DissolvedAt)
+	if last == nil || last.By == "" { // The event has expired, or its author was erased.
+		return true
 	}
-	return true
+	return info.ParentId != 0 && !couldHaveInherited(tx, last.By)
 }
 
-// couldHaveInherited reports whether a user was a member when the group was dissolved, and qualified as its next owner.
-func couldHaveInherited(tx *entity.Tx, info *pb.Conversation, userID string) bool {
-	m, _ := conversation.Member(tx, userID)
-	if n := len(m.GetReadable()); n == 0 || m.Readable[n-1].Through != info.DissolvedAt || entity.IsAutomated(userID) {
+// couldHaveInherited reports whether a member of a tribe's group would have become its owner. If so, that member did not
+// dissolve the group by leaving the tribe, or by removing the owner from it.
+func couldHaveInherited(tx *entity.Tx, userID string) bool {
+	if conversation.ParentTribeStatus(tx, userID).GetRole() == pb.Role_ROLE_UNSPECIFIED {
 		return false
 	}
-	marker, _ := conversation.Markers.Get(tx, pb.ReadMarkerKey{Member: m.Number})
-	return !m.Added || marker.GetWrote() != 0 || !showsRoles(tx)
+	m, _ := conversation.Member(tx, userID)
+	marker, _ := conversation.Markers.Get(tx, pb.ReadMarkerKey{Member: m.GetNumber()})
+	if m.GetAdded() && marker.GetWrote() == 0 {
+		return false
+	}
+	return len(conversation.Blockers(tx, []string{userID}, conversation.Name(tx, 1), false)) == 0
 }
