@@ -2,7 +2,7 @@ requirements:
   H1: A thread's timeline has its replies in order, with their edits, deletions and reactions, also after a reconnect.
   H2: A reply goes through the outbox, and is sent exactly once. It does not appear in the chat's timeline.
   H3: A chat's thread list has current reply counts. A followed thread has an unread count, which markRead clears.
-  H4: A thread's timeline becomes empty when its root is deleted or the user is removed, and it receives no later reply.
+  H4: A thread's timeline becomes empty when its root is deleted with its replies or the user is removed, and it receives no later reply. Deleting only the root keeps the replies.
 
 scenarios:
   - name: replies
@@ -76,6 +76,20 @@ scenarios:
       - server: {user: $ann, method: Threads.MarkRead, request: {conversation_id: $chat, seq: $root.seq, through: $four.seq}} # On another device.
       - expect: {threads: [{replies: 5, unread: 0}]}
 
+  - name: placeholder-root
+    checks: [H3, H4]
+    steps:
+      - post: {text: root, as: root}
+      - start
+      - watch_threads
+      - open_thread: {seq: $root.seq, as: thread}
+      - watch: {chat: $thread.chat}
+      - send: {chat: $thread.chat, text: mine}
+      - synced
+      - server: {method: Messages.Revoke, request: {conversation_id: $chat, seq: $root.seq}}
+      - post: {chat: $thread.chat, text: later}
+      - expect: {chat: $thread.chat, messages: [mine, later], threads: [{replies: 2}]}
+
   - name: deleted-root
     checks: [H3, H4]
     steps:
@@ -87,7 +101,7 @@ scenarios:
       - post: {chat: $thread.chat, text: one}
       - send: {chat: $thread.chat, text: mine}
       - synced
-      - server: {method: Messages.Revoke, request: {conversation_id: $chat, seq: $root.seq}}
+      - server: {method: Messages.Revoke, request: {conversation_id: $chat, seq: $root.seq, with_replies: true}}
       - expect: {chat: $thread.chat, messages: [], threads: []}
       - open_thread: {seq: $root.seq, error: {reason: thread_not_found}}
 
