@@ -5,8 +5,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A dissolved conversation is either deleted or abandoned. Only an explicit request deletes one. An abandoned
-// conversation has merely lost its owner, so its former members keep what they could read.
+// A dissolved conversation is either deleted or abandoned. Only an explicit request deletes one. A page is
+// abandoned when its owner is erased, and a tribe's groups when the tribe is emptied. Former members keep what they could read.
 
 // Dissolve emits said as the conversation's final event. Afterward no one can send, receive or join. Call
 // ClosePage to update the member rows in batches.
@@ -72,9 +72,9 @@ func ReviewReaders(tx *entity.Tx) {
 // scrubBatch is the number of events that one Step decodes to find names in them.
 const scrubBatch = 250
 
-// ScrubNames removes the conversation's former names, announcements and details from a range of its log, if its
+// ScrubDetails removes the conversation's former names, announcements and details from a range of its log, if its
 // current name has been cleared. It returns the last seq processed.
-func ScrubNames(tx *entity.Tx, from, through uint64) uint64 {
+func ScrubDetails(tx *entity.Tx, from, through uint64) uint64 {
 	if info := Of(tx); info.GetName() != "" || info.GetType() == pb.Conversation_DIRECT {
 		return through
 	}
@@ -82,7 +82,7 @@ func ScrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	var seqs []uint64
 	var bodies []entity.Message
 	tx.Events(from, through, false, func(e *entity.Event) bool {
-		if body := withoutName(e); body != nil {
+		if body := withoutDetails(e); body != nil {
 			seqs = append(seqs, e.Seq)
 			bodies = append(bodies, body)
 		}
@@ -97,8 +97,8 @@ func ScrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	return through
 }
 
-// withoutName returns e's body without the conversation's name, or nil if the event has no name.
-func withoutName(e *entity.Event) entity.Message {
+// withoutDetails returns e's body without the conversation's name and details, or nil if the event has none.
+func withoutDetails(e *entity.Event) entity.Message {
 	switch body := e.Body.(type) {
 	case *pb.GroupCreated, *pb.ChannelCreated, *pb.TribeFounded:
 		return body.ProtoReflect().New().Interface().(entity.Message)

@@ -165,19 +165,19 @@ func (p *whatsAppParser) cutAttachment(body string) (caption, file string) {
 		file = strings.TrimSpace(stripMarks(m[3]))
 		if generatedName.MatchString(file) || !strings.HasPrefix(file, ".") && (m[1] != "" || m[2] == "attached") {
 			before, after, _ := strings.Cut(body, m[0])
-			return withoutName(pageCount.ReplaceAllString(strings.TrimSpace(before), ""), file) + after, file
+			return withoutDetails(pageCount.ReplaceAllString(strings.TrimSpace(before), ""), file) + after, file
 		}
 	}
 	first, rest, _ := strings.Cut(body, "\n")
 	m := attachedLine.FindStringSubmatch(firstLine(first))
 	if m != nil && (p.labels[m[2]] > 0 || attachedLabel.MatchString(m[2]) || generatedName.MatchString(m[1]) || strings.HasPrefix(first, leftToRight)) {
-		return withoutName(rest, m[1]), m[1]
+		return withoutDetails(rest, m[1]), m[1]
 	}
 	return body, ""
 }
 
-// withoutName returns the caption, unless it only repeats the name of a document.
-func withoutName(caption, file string) string {
+// withoutDetails returns the caption, unless it only repeats the name of a document.
+func withoutDetails(caption, file string) string {
 	name := strings.TrimSpace(stripMarks(caption))
 	if document := documentName(file); name == document || strings.HasPrefix(document, name+".") {
 		return ""

@@ -40,7 +40,7 @@ func addDirectly(tx *entity.Tx, users []string) (added []string, err error) {
 		return nil, entity.ErrTooManyItems.With("user_ids", most)
 	}
 	var asks []*pb.MayAddRequest
-	owner := ownerOf(tx)
+	owner := conversation.Owner(tx)
 	for _, id := range users {
 		if !entity.ValidUserID(id) {
 			return nil, entity.ErrInvalidUserID.With("user_ids")
@@ -72,16 +72,6 @@ func mayAddDirectly(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, 
 	owner := user.Requester{Caller: v.Person(req.OwnerId)}
 	owner.Acquainted = user.HasDirect(v, owner.Caller)
 	return &pb.MayAddResponse{Yes: !user.IsMinor(v) || user.May(v, owner, pb.PrivacyAction_INVITE).Allowed}, nil
-}
-
-// ownerOf returns the owner's user ID, or "" if there is no owner.
-func ownerOf(v entity.Viewer) string {
-	for m := range conversation.Moderators(v) {
-		if m.GetRole() == pb.Role_OWNER {
-			return m.UserId
-		}
-	}
-	return ""
 }
 
 func joined(v *entity.View, req *pb.JoinedGroupsRequest) (*pb.JoinedGroupsResponse, error) {

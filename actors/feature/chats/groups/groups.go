@@ -203,7 +203,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		Details: conversation.Details(v), MaxMembers: info.MaxMembers, Imported: info.ImportState != nil,
 	}
 	if v.Caller().IsTenant() {
-		resp.OwnerId = ownerOf(v)
+		resp.OwnerId = conversation.Owner(v)
 		resp.MaxMembers = uint32(memberLimit(v))
 	}
 	for _, role := range info.Roles {

@@ -40,7 +40,7 @@ func importGroup(tx *entity.Tx, req *pb.ImportGroupRequest) (*pb.ImportChatRespo
 // requireNoBlocks returns an error if one of the users has blocked the owner.
 func requireNoBlocks(tx *entity.Tx, users []string) error {
 	var asks []*pb.PersonStatusRequest
-	owner := ownerOf(tx)
+	owner := conversation.Owner(tx)
 	for _, id := range users {
 		if !entity.ValidUserID(id) {
 			return entity.ErrInvalidUserID.With("member_ids")

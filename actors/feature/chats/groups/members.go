@@ -138,7 +138,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 			mine = pb.Role_MEMBER
 		}
 	}
-	owner := ownerOf(tx)
+	owner := conversation.Owner(tx)
 	appoint(tx, req.UserId, req.Role)
 	if req.Role == pb.Role_OWNER {
 		appoint(tx, owner, mine)

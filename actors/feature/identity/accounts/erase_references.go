@@ -45,7 +45,7 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMessagesResponse, error) {
 	through := min(req.Through, req.From+messagesBatch-1)
 	if req.Member == 0 {
-		through = conversation.ScrubNames(tx, req.From, through)
+		through = conversation.ScrubDetails(tx, req.From, through)
 		conversation.Expire(tx, req.From, through)
 	} else {
 		through = revoke(tx, req, through)

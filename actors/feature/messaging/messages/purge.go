@@ -54,7 +54,7 @@ func purge(tx *entity.Tx, from, through uint64) uint64 {
 		}
 		return from
 	}
-	through = conversation.ScrubNames(tx, from, through)
+	through = conversation.ScrubDetails(tx, from, through)
 	conversation.Expire(tx, from, through)
 	return through
 }
