@@ -160,3 +160,32 @@ func TestCopy_InterruptedDoesNotOpen(t *testing.T) {
 		t.Errorf("half a copy was opened: %v, want ErrForeign", err)
 	}
 }
+
+// foreignFS is a file system whose directories belong to another user.
+type foreignFS struct{ vfs.FS }
+
+func (foreignFS) Lock(name string) (io.Closer, error) {
+	return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EACCES}
+}
+
+func TestReadOnly_OpensAnotherUsersCopy(t *testing.T) {
+	cfg := onDisk(t.TempDir())
+	d := mustOpen(t, cfg)
+	mustCommit(t, d, row("a", "1"))
+	mustClose(t, d)
+	cfg.FS = foreignFS{vfs.Default}
+	if _, err := Open(cfg); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("Open to write = %v, want a permission error", err)
+	}
+	cfg.ReadOnly = true
+	for range 2 { // With a lock file, and without one.
+		d = mustOpen(t, cfg)
+		if got := dump(t, d); got != "a=1 " {
+			t.Errorf("it has %q", got)
+		}
+		mustClose(t, d)
+		if err := remove(vfs.Default, filepath.Join(cfg.Dir, "LOCK")); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

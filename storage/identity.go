@@ -145,7 +145,8 @@ func makeDir(cfg *Config, disk vfs.FS) error {
 	return nil
 }
 
-// locker skips locking for a read-only store on a read-only file system, where backups are often kept.
+// locker opens a read-only store without creating its lock file if that is impossible. Backups are often kept on a
+// read-only file system, or belong to another user.
 type locker struct {
 	vfs.FS
 	readOnly bool
@@ -153,10 +154,25 @@ type locker struct {
 
 func (l locker) Lock(name string) (io.Closer, error) {
 	lock, err := l.FS.Lock(name)
-	if l.readOnly && errors.Is(err, syscall.EROFS) {
+	switch {
+	case l.readOnly && errors.Is(err, syscall.EROFS):
 		return io.NopCloser(nil), nil
+	case l.readOnly && errors.Is(err, fs.ErrPermission) && errors.As(err, new(*fs.PathError)): // See explainLock.
+		return l.lockShared(name)
 	}
 	return lock, err
+}
+
+// lockShared takes a read lock, which needs no write permission but still fails if a server has the store open.
+func (l locker) lockShared(name string) (io.Closer, error) {
+	f, err := l.Open(name)
+	if err != nil { // A server's lock file is as readable as the rest of its store.
+		return io.NopCloser(nil), nil
+	}
+	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_RDLCK}); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
 }
 
 // explainLock returns ErrInUse if the lock is already held. A held lock yields a bare errno from fcntl,

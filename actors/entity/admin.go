@@ -124,6 +124,9 @@ type DumpedRow struct {
 // tables. If place is not nil, Dump resumes after that cursor. The rows contain user content, so show them
 // only to the operator.
 func (r *Registry) Dump(rows Reader, ref Ref, table string, place []byte, yield func(DumpedRow) bool) error {
+	if r.needsSecret {
+		return ErrNoSecret
+	}
 	s := dumper{verifier: verifier{reg: r, rows: rows}}
 	pol, _ := policy.Profile("dev") // Any profile will do: limits are irrelevant here.
 	s.policy = &pol

@@ -35,6 +35,7 @@ type Registry struct {
 	defined     map[any]definition   // by definitionKey
 	consumers   map[string]*Consumer // by name
 	secret      Secret
+	needsSecret bool               // set by WithoutSecret
 	stores      Stores             // nil if one store has all shards
 	reportLoop  func(stack string) // nil outside tests
 	Mutant      mutant.Switch      // query mutant for tests; set before the first call
@@ -44,7 +45,16 @@ type Registry struct {
 func (r *Registry) WithSecret(s Secret) *Registry {
 	keyed := *r
 	keyed.secret = s
+	keyed.needsSecret = false
 	return &keyed
+}
+
+// WithoutSecret returns a copy of r that refuses to verify or dump a store until WithSecret is called. With the zero
+// Secret it would derive wrong IDs, and report a healthy store as damaged.
+func (r *Registry) WithoutSecret() *Registry {
+	bare := r.WithSecret(Secret{})
+	bare.needsSecret = true
+	return bare
 }
 
 // KeyedHash is like View.KeyedHash, for services. All nodes of a cluster compute the same hash.

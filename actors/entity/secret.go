@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"strconv"
 )
 
@@ -14,6 +15,9 @@ import (
 // the number must not be predictable from its creator and request id. Tests and simulations use the zero
 // Secret.
 type Secret [32]byte
+
+// ErrNoSecret means that a registry was asked to read a store without that store's Secret.
+var ErrNoSecret = errors.New("the registry does not have the store's secret")
 
 // DirectNumber returns the number of the direct conversation of two users, in any order.
 func (s Secret) DirectNumber(t Tenant, a, b string) uint64 {

@@ -50,7 +50,8 @@ type RestoreCmd struct {
 
 	Rehearsal bool `help:"Create an isolated test copy that sends no notifications and does not modify production data."`
 
-	shards entity.ShardRange // of the source; set by verify
+	shards   entity.ShardRange // of the source; set by verify
+	prepared bool              // all checks have passed, so Dest may have changed
 }
 
 // Help returns the detailed help for `kith restore`.
@@ -101,6 +102,14 @@ type restoreReport struct {
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
+	err := c.execute(out, terminal)
+	if c.prepared { // Also after a failure, so that the directory's owner can repeat the restore.
+		err = errors.Join(err, giveToOwnerOf(c.Dest, c.FilesDir))
+	}
+	return err
+}
+
+func (c *RestoreCmd) execute(out, terminal io.Writer) error {
 	if c.Older && !c.Salvage {
 		return usage("--older needs --salvage")
 	}
@@ -130,6 +139,7 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if err != nil {
 		return err
 	}
+	c.prepared = true
 	if err := c.markRehearsal(); err != nil {
 		return err
 	}

@@ -60,10 +60,6 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	if c.After == "" {
 		after = nil
 	}
-	registry, err := server.Registry()
-	if err != nil {
-		return err
-	}
 	cfg, err := c.load()
 	if err != nil {
 		return err
@@ -77,6 +73,10 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
+	registry, err := server.RegistryOf(db)
+	if err != nil {
+		return err
+	}
 	view := db.View()
 	defer func() { err = errors.Join(err, view.Close()) }()
 	ref, err := c.ref(registry, view)

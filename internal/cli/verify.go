@@ -188,10 +188,6 @@ func storeDir(dir string) (string, error) {
 // verify checks the store of a stopped server. It calls found for each problem, numbered from 1, and most
 // limits how many problems the report includes. filesDir is optional; see objectsBeside.
 func verify(store unlockedStore, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
-	registry, err := server.Registry()
-	if err != nil {
-		return report, err
-	}
 	far := &progress{out: terminal}
 	defer far.clear()
 	report = verifyReport{Store: store.Dir, Problems: []verifyProblem{}}
@@ -219,6 +215,10 @@ func verify(store unlockedStore, filesDir string, terminal io.Writer, found func
 		return report, err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
+	registry, err := server.RegistryOf(db)
+	if err != nil {
+		return report, err
+	}
 	view := db.View()
 	defer func() { err = errors.Join(err, view.Close()) }()
 	part := entity.StorePart{Rows: storage.SkipDamaged(view, func(l storage.Gap) { damage(lostText(l)) })}
@@ -229,7 +229,7 @@ func verify(store unlockedStore, filesDir string, terminal io.Writer, found func
 	})
 	if err == nil && !report.Damaged && part.Shards == entity.AllShards {
 		var unread error
-		report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, store.Dir, filesDir, problem)
+		report.FilesChecked, unread = verifyObjects(registry, view, store.Dir, filesDir, problem)
 		if unread != nil {
 			problem(entity.Problem{Text: "cannot check uploaded files: " + unread.Error()})
 		}

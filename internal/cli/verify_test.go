@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/internal/datadir"
+	"kith/internal/server"
 	"kith/storage"
 )
 
@@ -92,4 +94,14 @@ func TestVerify_FindsStoreFromConfig(t *testing.T) {
 	s.Close(t)
 	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.Dir), 0o600))
 	must(t, (&VerifyCmd{StoreFlags: StoreFlags{File: file}}).Execute(io.Discard, io.Discard))
+}
+
+func TestVerify_NeedsStoresSecret(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	registry, err := server.Registry()
+	must(t, err)
+	if _, err := registry.Verify(s.DB, func(entity.Problem) {}, nil); !errors.Is(err, entity.ErrNoSecret) {
+		t.Errorf("Verify = %v, want ErrNoSecret", err)
+	}
 }

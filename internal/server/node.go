@@ -63,14 +63,23 @@ var Version = "dev"
 var Features = feature.All
 
 // Registry returns the entity registry for Features. It is built once, so set Features before the first
-// call.
+// call. It describes methods and tables. To read a store, use RegistryOf.
 var Registry = sync.OnceValues(func() (*entity.Registry, error) {
 	registry, err := entity.New(Features...)
 	if err != nil {
 		return nil, fmt.Errorf("register features: %w", err)
 	}
-	return registry, nil
+	return registry.WithoutSecret(), nil
 })
+
+// RegistryOf returns Registry with the secret of db.
+func RegistryOf(db *storage.DB) (*entity.Registry, error) {
+	registry, err := Registry()
+	if err != nil {
+		return nil, err
+	}
+	return registry.WithSecret(db.Secret()), nil
+}
 
 // A Node is a complete Kith server. New and Start set its fields, and callers must not modify them.
 type Node struct {
@@ -198,15 +207,14 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (*Node, error) {
 // keepFilesPrivate sets the umask so that new files are accessible only to their owner.
 func keepFilesPrivate() { syscall.Umask(0o077) }
 
-func (n *Node) openStore() error {
-	registry, err := Registry()
-	if err != nil {
+func (n *Node) openStore() (err error) {
+	if n.DB, err = n.Config.OpenStore(n.Log); err != nil {
 		return err
 	}
-	if n.DB, err = n.Config.OpenStore(n.Log); err == nil {
-		n.registry = registry.WithSecret(n.DB.Secret())
+	if n.registry, err = RegistryOf(n.DB); err != nil {
+		return errors.Join(err, n.DB.Close())
 	}
-	return err
+	return nil
 }
 
 func (n *Node) closeStore(context.Context) error { return n.DB.Close() }

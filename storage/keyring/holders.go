@@ -10,6 +10,10 @@ import (
 	"os/exec"
 	"slices"
 	"time"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"kith/storage/keyfile"
 )
@@ -30,7 +34,8 @@ type Holders struct {
 const maxAnswerBytes = 16 << 10
 
 // A FileHolder is the path of a file with at least 32 bytes of random data, not counting surrounding white
-// space. Its mode is not checked, because secret mounts and removable drives set their own.
+// space. A file with a byte order mark is decoded first, because editors add one to a saved copy. The file's mode is
+// not checked, because secret mounts and removable drives set their own.
 type FileHolder string
 
 const fileHolderPurpose = "key file"
@@ -46,7 +51,7 @@ func (h FileHolder) Wrap(_ context.Context, share []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return encrypt(key, fileHolderPurpose, share), nil
+	return encrypt(decodeKey(key), fileHolderPurpose, share), nil
 }
 
 // Unwrap implements Holder.
@@ -55,7 +60,10 @@ func (h FileHolder) Unwrap(_ context.Context, wrapped []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	share, err := decrypt(key, fileHolderPurpose, wrapped)
+	share, err := decrypt(decodeKey(key), fileHolderPurpose, wrapped)
+	if err != nil { // An older keyring may have been wrapped with the byte order mark as a part of the key.
+		share, err = decrypt(bytes.TrimSpace(key), fileHolderPurpose, wrapped)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", h, ErrWrongKey)
 	}
@@ -67,11 +75,19 @@ func (h FileHolder) read() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the key file: %w", err)
 	}
-	text = bytes.TrimSpace(text)
-	if len(text) < keyBytes {
+	if len(decodeKey(text)) < keyBytes {
 		return nil, fmt.Errorf("the key file %s must contain at least %d random bytes", h, keyBytes)
 	}
 	return text, nil
+}
+
+// decodeKey returns the key in a key file's content.
+func decodeKey(text []byte) []byte {
+	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	if err != nil || bytes.ContainsRune(decoded, utf8.RuneError) { // A binary key may start like a byte order mark.
+		decoded = text
+	}
+	return bytes.TrimSpace(decoded)
 }
 
 // A commandHolder is a program and its arguments. It is run with "wrap" or "unwrap" appended, and converts
