@@ -11,6 +11,8 @@ import (
 var Kind = entity.KindRules{
 	Channel:        "c:",
 	ReadScope:      readScope,
+	KnownHead:      knownHead,
+	Root:           root,
 	Author:         author,
 	Name:           name,
 	DescribeAuthor: describeImportedAuthor,

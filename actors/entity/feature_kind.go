@@ -23,6 +23,11 @@ type KindRules struct {
 
 	// ReadScope returns the part of the log that the viewer may read.
 	ReadScope func(v *View, viewer Caller) ReadScope
+	// KnownHead returns the last seq whose existence the caller may learn, or 0. It is nil for kinds whose seqs no
+	// command names.
+	KnownHead func(v *View) uint64
+	// Root, if set, returns the conversation and the seq from which the entity's number is derived, or zeros.
+	Root func(v Viewer) (conversation, seq uint64)
 	// Author returns the author number to store in c's events, or 0 for no author.
 	Author func(v Viewer, c Caller) uint32
 	// Name returns the user id for an author number, or "".

@@ -20,6 +20,7 @@ type Method struct {
 	On            pb.Kind // the kind of entity that runs it
 	Internal      bool    // clients cannot call it
 	Frees         bool    // allowed even if the disk is nearly full
+	Revokes       bool    // takes away access or data; a restore to an earlier time repeats it
 	readOnly      bool
 	BudgetExempt  bool          // may store a little even if the caller is over budget
 	Pace          time.Duration // minimum interval between a caller's calls to one entity; 0 for no limit
@@ -52,6 +53,7 @@ type Method struct {
 	post          protoreflect.FieldDescriptor // field with the post whose thread is the target, or nil
 	usernameField protoreflect.FieldDescriptor // field that can contain a username, or nil
 	kind          *KindRules                   // rules of the target entity
+	epochs        *epochRules                  // nil if the request has no epoch
 	creates       bool
 	page          bool // the target is the page of the user in `to`
 	perUser       bool
@@ -109,6 +111,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		Gateway:      op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		Limited:       op.GetLimited(),
+		Revokes:       op.GetRevokes(),
 		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }
@@ -175,6 +178,10 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 		return nil, fmt.Errorf("%s: %s must be a uint64", name, m.to.Name())
 	case m.to != nil && m.takesText() && m.to.Kind() != protoreflect.StringKind:
 		return nil, fmt.Errorf("%s: %s must be a string", name, m.to.Name())
+	}
+	var err error
+	if m.epochs, err = newEpochRules(m, in); err != nil {
+		return nil, err
 	}
 	return m, checkSince(name, m.Since)
 }

@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/storage/kv"
 )
 
 // This file validates (table) options at startup. Registry.Verify checks stored rows against them.
@@ -180,8 +181,9 @@ func hasMap(d protoreflect.MessageDescriptor) bool {
 }
 
 // Contract is the API version. Each method, event and table declares the version that added it. The
-// first addition after a release increments it.
-const Contract = 1
+// first addition after a release increments it, as does any other change to stored data that the
+// release would misread.
+const Contract = kv.Contract
 
 // checkSince returns an error if a since option is missing or greater than Contract.
 func checkSince(what string, since uint32) error {

@@ -1,6 +1,7 @@
 package entity_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -120,8 +121,8 @@ func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 			"table number 0x01 is taken by First and Second: the next free number is 0x02, the next free block begins at 0x08",
 		},
 		{"a number too large for a key", func(b *pb.Table) { b.Number = 0x8000 }, "table Second has the number 0x8000; it must be from 1 to 0x7fff"},
-		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; new declarations use since: 1"},
-		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, "table Second has since: 2"},
+		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; new declarations use since: "},
+		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, fmt.Sprint("table Second has since: ", entity.Contract+1)},
 		{"without purpose", func(b *pb.Table) { b.Purpose = "" }, "table Second has no purpose"},
 		{"without retention", func(b *pb.Table) { b.Retention = 0 }, "table Second has no retention; write retention: WITH_ENTITY,"},
 		{"without erasure", func(b *pb.Table) { b.Erase = pb.Erase_ERASE_UNSPECIFIED }, "table Second has no erase option"},

@@ -28,6 +28,9 @@ type Env struct {
 	// Incarnation is the store's random id, which changes on restore and on recovery.
 	Incarnation uint64
 
+	// Upgrading means that some nodes of the cluster do not support Contract yet. Only queries use it.
+	Upgrading bool
+
 	// Generation is the Generation of the store's revision. Only Steps use it.
 	Generation uint64
 
@@ -211,12 +214,20 @@ func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
 			return nil, err
 		}
 	}
+	req := c.Req
+	if c.Method.epochs != nil {
+		var err *Error
+		if req, err = c.Method.epochs.apply(tx, req); err != nil {
+			return nil, err
+		}
+		tx.request = req
+	}
 	for _, before := range c.Method.before {
-		if err := Public(before(tx, c.Req)); err != nil {
+		if err := Public(before(tx, req)); err != nil {
 			return nil, err
 		}
 	}
-	reply, err := c.Method.command(tx, c.Req)
+	reply, err := c.Method.command(tx, req)
 	if err := Public(err); err != nil {
 		return nil, err
 	}

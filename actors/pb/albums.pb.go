@@ -262,6 +262,7 @@ type CreateAlbumRequest struct {
 	// Optional. The seq of a related post, such as a meetup, but not of another album. `readers` is narrowed to the
 	// audience of that post.
 	About         uint64 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +339,13 @@ func (x *CreateAlbumRequest) GetAbout() uint64 {
 	return 0
 }
 
+func (x *CreateAlbumRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type CreateAlbumResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the album's post.
@@ -399,6 +407,7 @@ type ChangeAlbumRequest struct {
 	Title          *string                `protobuf:"bytes,4,opt,name=title,proto3,oneof" json:"title,omitempty"`
 	Shared         *bool                  `protobuf:"varint,5,opt,name=shared,proto3,oneof" json:"shared,omitempty"`
 	CoverId        *uint64                `protobuf:"varint,6,opt,name=cover_id,json=coverId,proto3,oneof" json:"cover_id,omitempty"` // The ID of the cover item. Zero uses the newest item.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                         // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -473,6 +482,13 @@ func (x *ChangeAlbumRequest) GetCoverId() uint64 {
 		return *x.CoverId
 	}
 	return 0
+}
+
+func (x *ChangeAlbumRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ChangeAlbumResponse struct {
@@ -864,7 +880,8 @@ type AddToAlbumRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Items          []*Album_Item          `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"` // 1 to 10 items, each with an optional caption of up to 300 characters.
+	Items          []*Album_Item          `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"`   // 1 to 10 items, each with an optional caption of up to 300 characters.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -927,6 +944,13 @@ func (x *AddToAlbumRequest) GetItems() []*Album_Item {
 	return nil
 }
 
+func (x *AddToAlbumRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type AddToAlbumResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ItemIds       []uint64               `protobuf:"varint,1,rep,packed,name=item_ids,json=itemIds,proto3" json:"item_ids,omitempty"`
@@ -978,6 +1002,7 @@ type CaptionAlbumItemRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
 	Caption        string                 `protobuf:"bytes,5,opt,name=caption,proto3" json:"caption,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1047,6 +1072,13 @@ func (x *CaptionAlbumItemRequest) GetCaption() string {
 	return ""
 }
 
+func (x *CaptionAlbumItemRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type CaptionAlbumItemResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1089,6 +1121,7 @@ type RemoveAlbumItemRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1149,6 +1182,13 @@ func (x *RemoveAlbumItemRequest) GetItemId() uint64 {
 		return x.ItemId
 	}
 	return 0
+}
+
+func (x *RemoveAlbumItemRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type RemoveAlbumItemResponse struct {
@@ -1785,26 +1825,28 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x1d\n" +
 	"\n" +
 	"may_remove\x18\x06 \x01(\bR\tmayRemove\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hiddenJ\x04\b\a\x10\b\"\xd2\x01\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hiddenJ\x04\b\a\x10\b\"\xf4\x01\n" +
 	"\x12CreateAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1a\n" +
 	"\x05title\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x02R\x05title\x12*\n" +
 	"\areaders\x18\x04 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12\x16\n" +
-	"\x06shared\x18\x05 \x01(\bR\x06shared\x12\x14\n" +
-	"\x05about\x18\x06 \x01(\x04R\x05about\"7\n" +
+	"\x06shared\x18\x05 \x01(\bR\x06shared\x12\x1a\n" +
+	"\x05about\x18\x06 \x01(\x04B\x04\xc0\xb5\x18\x01R\x05about\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"7\n" +
 	"\x13CreateAlbumResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\xee\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\x90\x02\n" +
 	"\x12ChangeAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1f\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1f\n" +
 	"\x05title\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x02H\x00R\x05title\x88\x01\x01\x12\x1b\n" +
 	"\x06shared\x18\x05 \x01(\bH\x01R\x06shared\x88\x01\x01\x12\x1e\n" +
-	"\bcover_id\x18\x06 \x01(\x04H\x02R\acoverId\x88\x01\x01B\b\n" +
+	"\bcover_id\x18\x06 \x01(\x04H\x02R\acoverId\x88\x01\x01\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epochB\b\n" +
 	"\x06_titleB\t\n" +
 	"\a_sharedB\v\n" +
 	"\t_cover_id\"\x15\n" +
@@ -1830,29 +1872,32 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x0fpending_removal\x18\x05 \x01(\bR\x0ependingRemoval\"Z\n" +
 	"\x12AlbumItemsResponse\x12,\n" +
 	"\x05items\x18\x01 \x03(\v2\x16.kith.v1.AlbumItemViewR\x05items\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x9e\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xc0\x01\n" +
 	"\x11AddToAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12/\n" +
-	"\x05items\x18\x04 \x03(\v2\x13.kith.v1.Album.ItemB\x04\xb8\xb5\x18\x01R\x05items\"/\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12/\n" +
+	"\x05items\x18\x04 \x03(\v2\x13.kith.v1.Album.ItemB\x04\xb8\xb5\x18\x01R\x05items\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"/\n" +
 	"\x12AddToAlbumResponse\x12\x19\n" +
-	"\bitem_ids\x18\x01 \x03(\x04R\aitemIds\"\xac\x01\n" +
+	"\bitem_ids\x18\x01 \x03(\x04R\aitemIds\"\xce\x01\n" +
 	"\x17CaptionAlbumItemRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x17\n" +
 	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\x12\x1e\n" +
-	"\acaption\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x01R\acaption\"\x1a\n" +
-	"\x18CaptionAlbumItemResponse\"\x8b\x01\n" +
+	"\acaption\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x01R\acaption\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x1a\n" +
+	"\x18CaptionAlbumItemResponse\"\xad\x01\n" +
 	"\x16RemoveAlbumItemRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x19\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x17\n" +
+	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x19\n" +
 	"\x17RemoveAlbumItemResponse\"w\n" +
 	"\x19SetAlbumItemHiddenRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
@@ -1902,7 +1947,7 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
 	"\tSetHidden\x12\".kith.v1.SetAlbumItemHiddenRequest\x1a#.kith.v1.SetAlbumItemHiddenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
-	"\tScrubPage\x12\x1b.kith.v1.ScrubAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\tScrubPage\x12\x1b.kith.v1.ScrubAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12T\n" +
 	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

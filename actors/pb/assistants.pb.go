@@ -710,6 +710,7 @@ type StopAnswerRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The seq of the question.
 	Question      uint64 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -756,6 +757,13 @@ func (x *StopAnswerRequest) GetQuestion() uint64 {
 		return x.Question
 	}
 	return 0
+}
+
+func (x *StopAnswerRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type StopAnswerResponse struct {
@@ -1305,6 +1313,7 @@ type GrantRequest struct {
 	Latitude      float64         `protobuf:"fixed64,7,opt,name=latitude,proto3" json:"latitude,omitempty"` // For the AREA scope. Both coordinates are rounded to 0.1 degrees.
 	Longitude     float64         `protobuf:"fixed64,8,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	Seconds       uint32          `protobuf:"varint,9,opt,name=seconds,proto3" json:"seconds,omitempty"` // The grant's lifetime, up to 30 days. Zero creates a single-use grant that expires in 10 minutes.
+	Epoch         string          `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`    // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1400,6 +1409,13 @@ func (x *GrantRequest) GetSeconds() uint32 {
 		return x.Seconds
 	}
 	return 0
+}
+
+func (x *GrantRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type GrantResponse struct {
@@ -4484,10 +4500,11 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x04more\x18\x04 \x01(\bR\x04more\"Q\n" +
 	"\x14AnswerReceiptRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"X\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"z\n" +
 	"\x11StopAnswerRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"&\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12 \n" +
+	"\bquestion\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\bquestion\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"&\n" +
 	"\x12StopAnswerResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"V\n" +
 	"\rAnswerPending\x12\x1a\n" +
@@ -4529,17 +4546,18 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x04post\x18\x04 \x01(\x04R\x04post\"<\n" +
 	"\x11CheckGrantRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
-	"\x12CheckGrantResponse\"\xbc\x02\n" +
+	"\x12CheckGrantResponse\"\xde\x02\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\tassistant\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\tassistant\x12*\n" +
 	"\x05scope\x18\x02 \x01(\x0e2\x14.kith.v1.Grant.ScopeR\x05scope\x12'\n" +
 	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x04 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06before\x18\x05 \x01(\x03R\x06before\x121\n" +
-	"\bmessages\x18\x06 \x03(\v2\x15.kith.v1.AnswerSourceR\bmessages\x12\x1a\n" +
+	"\x06before\x18\x05 \x01(\x03R\x06before\x127\n" +
+	"\bmessages\x18\x06 \x03(\v2\x15.kith.v1.AnswerSourceB\x04\xc0\xb5\x18\x01R\bmessages\x12\x1a\n" +
 	"\blatitude\x18\a \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\b \x01(\x01R\tlongitude\x12\x18\n" +
-	"\aseconds\x18\t \x01(\rR\aseconds\"5\n" +
+	"\aseconds\x18\t \x01(\rR\aseconds\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"5\n" +
 	"\rGrantResponse\x12$\n" +
 	"\x05grant\x18\x01 \x01(\v2\x0e.kith.v1.GrantR\x05grant\"C\n" +
 	"\x12RevokeGrantRequest\x12\x1d\n" +

@@ -1323,7 +1323,7 @@ const file_actors_feature_moderation_automod_automod_proto_rawDesc = "" +
 	"\aInspect\x12\x1b.kith.v1.InspectSpamRequest\x1a\x1c.kith.v1.InspectSpamResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
 	"\n" +
 	"IsStranger\x12\x1a.kith.v1.IsStrangerRequest\x1a\x16.kith.v1.AutomodAnswer\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12d\n" +
-	"\rCheckImported\x12!.kith.v1.CheckImportedSpamRequest\x1a\".kith.v1.CheckImportedSpamResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
+	"\rCheckImported\x12!.kith.v1.CheckImportedSpamRequest\x1a\".kith.v1.CheckImportedSpamResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12]\n" +
 	"\x06IsOpen\x12\x1b.kith.v1.IsOpenPlaceRequest\x1a\x16.kith.v1.AutomodAnswer\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12I\n" +
 	"\x05Match\x12\x19.kith.v1.MatchSpamRequest\x1a\x16.kith.v1.AutomodAnswer\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\n" +

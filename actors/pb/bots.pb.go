@@ -1012,7 +1012,8 @@ type PressButtonRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Data           string                 `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"` // The button's `callback_data`.
+	Data           string                 `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`     // The button's `callback_data`.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1071,6 +1072,13 @@ func (x *PressButtonRequest) GetSeq() uint64 {
 func (x *PressButtonRequest) GetData() string {
 	if x != nil {
 		return x.Data
+	}
+	return ""
+}
+
+func (x *PressButtonRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
 	}
 	return ""
 }
@@ -2905,13 +2913,14 @@ const file_actors_feature_automation_bots_bots_proto_rawDesc = "" +
 	"\x05Entry\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12/\n" +
 	"\bcommands\x18\x02 \x03(\v2\x13.kith.v1.BotCommandR\bcommands\x12%\n" +
-	"\x0ereads_messages\x18\x03 \x01(\bR\rreadsMessages\"\x88\x01\n" +
+	"\x0ereads_messages\x18\x03 \x01(\bR\rreadsMessages\"\xaa\x01\n" +
 	"\x12PressButtonRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
-	"\x04data\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x04data\"0\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x18\n" +
+	"\x04data\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x04data\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"0\n" +
 	"\x13PressButtonResponse\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\"\x88\x01\n" +
 	"\x18DisclosedMessagesRequest\x12'\n" +

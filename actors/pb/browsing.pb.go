@@ -28,6 +28,7 @@ type SetFavouriteRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	On             bool                   `protobuf:"varint,4,opt,name=on,proto3" json:"on,omitempty"`        // True adds or moves the favorite, and false removes it.
 	Folder         string                 `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"` // An optional folder name of up to 32 characters.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -93,6 +94,13 @@ func (x *SetFavouriteRequest) GetOn() bool {
 func (x *SetFavouriteRequest) GetFolder() string {
 	if x != nil {
 		return x.Folder
+	}
+	return ""
+}
+
+func (x *SetFavouriteRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
 	}
 	return ""
 }
@@ -216,7 +224,8 @@ func (x *ListFavouritesResponse) GetFavourites() []*Favourite {
 type RecordBrowsingRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the post, or zero for the tribe or page itself.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`      // The seq of the post, or zero for the tribe or page itself.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -263,6 +272,13 @@ func (x *RecordBrowsingRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *RecordBrowsingRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type RecordBrowsingResponse struct {
@@ -481,7 +497,8 @@ type DeleteBrowsedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	All            bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"` // Delete all records; the other fields are ignored.
+	All            bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`      // Delete all records; the other fields are ignored.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -535,6 +552,13 @@ func (x *DeleteBrowsedRequest) GetAll() bool {
 		return x.All
 	}
 	return false
+}
+
+func (x *DeleteBrowsedRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type DeleteBrowsedResponse struct {
@@ -790,23 +814,25 @@ var File_actors_feature_community_browsing_browsing_proto protoreflect.FileDescr
 
 const file_actors_feature_community_browsing_browsing_proto_rawDesc = "" +
 	"\n" +
-	"0actors/feature/community/browsing/browsing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x9d\x01\n" +
+	"0actors/feature/community/browsing/browsing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xbf\x01\n" +
 	"\x13SetFavouriteRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x0e\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x0e\n" +
 	"\x02on\x18\x04 \x01(\bR\x02on\x12\x1c\n" +
-	"\x06folder\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x03R\x06folder\"\x16\n" +
+	"\x06folder\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x03R\x06folder\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x16\n" +
 	"\x14SetFavouriteResponse\"\x17\n" +
 	"\x15ListFavouritesRequest\"L\n" +
 	"\x16ListFavouritesResponse\x122\n" +
 	"\n" +
 	"favourites\x18\x01 \x03(\v2\x12.kith.v1.FavouriteR\n" +
-	"favourites\"R\n" +
+	"favourites\"t\n" +
 	"\x15RecordBrowsingRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x18\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x18\n" +
 	"\x16RecordBrowsingResponse\"\x14\n" +
 	"\x12ListBrowsedRequest\"`\n" +
 	"\x13ListBrowsedResponse\x121\n" +
@@ -816,11 +842,12 @@ const file_actors_feature_community_browsing_browsing_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\"\x17\n" +
-	"\x15PauseBrowsingResponse\"c\n" +
+	"\x15PauseBrowsingResponse\"\x85\x01\n" +
 	"\x14DeleteBrowsedRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x10\n" +
-	"\x03all\x18\x03 \x01(\bR\x03all\"\x17\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x10\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x17\n" +
 	"\x15DeleteBrowsedResponse\" \n" +
 	"\x11FavouritesChanged:\v\x92\xb5\x18\a\b\x80\x05\x10\x02\x18\x01\"\xc4\x01\n" +
 	"\tFavourite\x12'\n" +

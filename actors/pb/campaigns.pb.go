@@ -2079,7 +2079,7 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId\"\x17\n" +
 	"\x15LeaveAudienceResponse\"Y\n" +
-	"\rAudienceMatch:H\x9a\xb5\x18D\b\xd7\b\x1a0to delete the audience of an ad when the ad ends0\x03@\x01J\x01\x06R\x04userX\x01\"\xa0\x02\n" +
+	"\rAudienceMatch:H\x9a\xb5\x18D\b\xd7\b\x1a0to delete the audience of an ad when the ad ends0\x03@\x02J\x01\x06R\x04userX\x01\"\xa0\x02\n" +
 	"\x0eStoredCampaign\x12-\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x11.kith.v1.CampaignR\bcampaign\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\x12#\n" +
@@ -2117,9 +2117,9 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\vAddAudience\x12#.kith.v1.AddCampaignAudienceRequest\x1a$.kith.v1.AddCampaignAudienceResponse\"\r\x8a\xb5\x18\t\b\x04(\x01@\x01\xa0\x01\x01\x12o\n" +
 	"\vMatchNumber\x12#.kith.v1.MatchAudienceNumberRequest\x1a$.kith.v1.MatchAudienceNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12g\n" +
 	"\n" +
-	"AddMatches\x12\".kith.v1.AddAudienceMatchesRequest\x1a#.kith.v1.AddAudienceMatchesResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04list(\x01@\x01\x12r\n" +
-	"\rDeleteMatches\x12%.kith.v1.DeleteAudienceMatchesRequest\x1a&.kith.v1.DeleteAudienceMatchesResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04list(\x010\x01@\x01\x12\\\n" +
-	"\rLeaveAudience\x12\x1d.kith.v1.LeaveAudienceRequest\x1a\x1e.kith.v1.LeaveAudienceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
+	"AddMatches\x12\".kith.v1.AddAudienceMatchesRequest\x1a#.kith.v1.AddAudienceMatchesResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04list(\x01@\x02\x12r\n" +
+	"\rDeleteMatches\x12%.kith.v1.DeleteAudienceMatchesRequest\x1a&.kith.v1.DeleteAudienceMatchesResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04list(\x010\x01@\x02\x12\\\n" +
+	"\rLeaveAudience\x12\x1d.kith.v1.LeaveAudienceRequest\x1a\x1e.kith.v1.LeaveAudienceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12W\n" +
 	"\fJoinAudience\x12\x1c.kith.v1.JoinAudienceRequest\x1a\x1d.kith.v1.JoinAudienceResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 

@@ -77,6 +77,7 @@ type OpenThreadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // The post's seq.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                                        // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -123,6 +124,13 @@ func (x *OpenThreadRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *OpenThreadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type OpenThreadResponse struct {
@@ -1595,10 +1603,11 @@ var File_actors_feature_community_comments_comments_proto protoreflect.FileDescr
 
 const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\n" +
-	"0actors/feature/community/comments/comments.proto\x12\akith.v1\x1a5actors/feature/community/comments/comment_items.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\"N\n" +
+	"0actors/feature/community/comments/comments.proto\x12\akith.v1\x1a5actors/feature/community/comments/comment_items.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\"p\n" +
 	"\x11OpenThreadRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"=\n" +
 	"\x12OpenThreadResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xa5\x02\n" +
 	"\x13ListCommentsRequest\x12'\n" +
@@ -1686,7 +1695,7 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\tClearPage\x12\x1c.kith.v1.ClearThreadsRequest\x1a\x1d.kith.v1.ClearThreadsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
-	"\x06ChatOf\x12\x16.kith.v1.ChatOfRequest\x1a\x17.kith.v1.ChatOfResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
+	"\x06ChatOf\x12\x16.kith.v1.ChatOfRequest\x1a\x17.kith.v1.ChatOfResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01\x12X\n" +
 	"\aDeleted\x12\x1e.kith.v1.CommentDeletedRequest\x1a\x1f.kith.v1.CommentDeletedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +

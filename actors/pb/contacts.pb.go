@@ -2252,7 +2252,7 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"\x06LookUp\x12\x1d.kith.v1.LookUpNumbersRequest\x1a\x1e.kith.v1.LookUpNumbersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
 	"\x06Unlink\x12\x1d.kith.v1.UnlinkContactRequest\x1a\x1e.kith.v1.UnlinkContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12i\n" +
-	"\fDropUnlisted\x12$.kith.v1.DropUnlistedContactsRequest\x1a%.kith.v1.DropUnlistedContactsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
+	"\fDropUnlisted\x12$.kith.v1.DropUnlistedContactsRequest\x1a%.kith.v1.DropUnlistedContactsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12R\n" +
 	"\x05Clear\x12\x1d.kith.v1.ClearContactsRequest\x1a\x1e.kith.v1.ClearContactsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12V\n" +
 	"\x04Find\x12\x1a.kith.v1.FindNumberRequest\x1a\x1b.kith.v1.FindNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12`\n" +

@@ -641,7 +641,13 @@ type SyncResponse struct {
 	People  []*PersonItem   `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"` // As in ListDialogsResponse.
 	// Some chats could not be read, because a part of the server's cluster is unavailable. Store the token as
 	// usual, and sync again later to get their changes. That sync can repeat changes from this one.
-	Partial       bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	// Identifies the server's history, which changes when it is restored from a backup. Store it with the token, and
+	// pass it in commands that name a seq; see SendRequest. If it is empty, pass none.
+	Epoch string `protobuf:"bytes,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// With `reset`, the epoch in which the request's token was issued. Use it for commands that were queued without
+	// an epoch.
+	PreviousEpoch string `protobuf:"bytes,8,opt,name=previous_epoch,json=previousEpoch,proto3" json:"previous_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -716,6 +722,20 @@ func (x *SyncResponse) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *SyncResponse) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
+func (x *SyncResponse) GetPreviousEpoch() string {
+	if x != nil {
+		return x.PreviousEpoch
+	}
+	return ""
 }
 
 // A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
@@ -1212,6 +1232,7 @@ type SetDraftRequest struct {
 	// The seq of the message being replied to, or 0.
 	ReplySeq      uint64        `protobuf:"varint,4,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"`
 	Entities      []*TextEntity `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"`
+	Epoch         string        `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1279,6 +1300,13 @@ func (x *SetDraftRequest) GetEntities() []*TextEntity {
 		return x.Entities
 	}
 	return nil
+}
+
+func (x *SetDraftRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SetDraftResponse struct {
@@ -2596,14 +2624,16 @@ const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06events\x18\x03 \x01(\rR\x06events\x12\x16\n" +
-	"\x06people\x18\x04 \x01(\bR\x06people\"\xc6\x01\n" +
+	"\x06people\x18\x04 \x01(\bR\x06people\"\x83\x02\n" +
 	"\fSyncResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x14\n" +
 	"\x05reset\x18\x03 \x01(\bR\x05reset\x12/\n" +
 	"\adialogs\x18\x04 \x03(\v2\x15.kith.v1.SyncedDialogR\adialogs\x12+\n" +
 	"\x06people\x18\x05 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12\x18\n" +
-	"\apartial\x18\x06 \x01(\bR\apartial\"\xd3\x01\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\x12\x14\n" +
+	"\x05epoch\x18\a \x01(\tR\x05epoch\x12%\n" +
+	"\x0eprevious_epoch\x18\b \x01(\tR\rpreviousEpoch\"\xd3\x01\n" +
 	"\fSyncedDialog\x12+\n" +
 	"\x06dialog\x18\x01 \x01(\v2\x13.kith.v1.DialogItemR\x06dialog\x12\x12\n" +
 	"\x04left\x18\x02 \x01(\bR\x04left\x12\x14\n" +
@@ -2635,14 +2665,15 @@ const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06hidden\x18\x03 \x01(\bR\x06hidden\"\x13\n" +
-	"\x11SetHiddenResponse\"\xc7\x01\n" +
+	"\x11SetHiddenResponse\"\xe9\x01\n" +
 	"\x0fSetDraftRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x18\n" +
-	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x03R\x04text\x12\x1b\n" +
-	"\treply_seq\x18\x04 \x01(\x04R\breplySeq\x125\n" +
-	"\bentities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityB\x04\xb8\xb5\x18\x03R\bentities\"\x12\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x03R\x04text\x12!\n" +
+	"\treply_seq\x18\x04 \x01(\x04B\x04\xc0\xb5\x18\x02R\breplySeq\x125\n" +
+	"\bentities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityB\x04\xb8\xb5\x18\x03R\bentities\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x12\n" +
 	"\x10SetDraftResponse\"s\n" +
 	"\x11MarkUnreadRequest\x12\x1d\n" +
 	"\n" +

@@ -675,7 +675,8 @@ func (x *Recommendation) GetLike() string {
 type DismissRecommendedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of a post or meetup, or zero for the whole tribe.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`      // The seq of a post or meetup, or zero for the whole tribe.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -724,6 +725,13 @@ func (x *DismissRecommendedRequest) GetSeq() uint64 {
 	return 0
 }
 
+func (x *DismissRecommendedRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type DismissRecommendedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -767,6 +775,7 @@ type SetRecommendationFeedbackRequest struct {
 	Seq            uint64                                  `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                                            // The seq of a post or meetup, or zero for the whole tribe.
 	UserId         string                                  `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                                         // A recommended person.
 	Rating         SetRecommendationFeedbackRequest_Rating `protobuf:"varint,4,opt,name=rating,proto3,enum=kith.v1.SetRecommendationFeedbackRequest_Rating" json:"rating,omitempty"` // Omit it to delete the item's feedback.
+	Epoch          string                                  `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                                                       // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -827,6 +836,13 @@ func (x *SetRecommendationFeedbackRequest) GetRating() SetRecommendationFeedback
 		return x.Rating
 	}
 	return SetRecommendationFeedbackRequest_RATING_UNSPECIFIED
+}
+
+func (x *SetRecommendationFeedbackRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SetRecommendationFeedbackResponse struct {
@@ -2586,16 +2602,18 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"NEAR_TRIBE\x10\x04\x12\n" +
 	"\n" +
 	"\x06VIEWED\x10\x05\x12\f\n" +
-	"\bFEEDBACK\x10\x06\"V\n" +
+	"\bFEEDBACK\x10\x06\"x\n" +
 	"\x19DismissRecommendedRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x1c\n" +
-	"\x1aDismissRecommendedResponse\"\x86\x02\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x1c\n" +
+	"\x1aDismissRecommendedResponse\"\xa8\x02\n" +
 	" SetRecommendationFeedbackRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12H\n" +
-	"\x06rating\x18\x04 \x01(\x0e20.kith.v1.SetRecommendationFeedbackRequest.RatingR\x06rating\"D\n" +
+	"\x06rating\x18\x04 \x01(\x0e20.kith.v1.SetRecommendationFeedbackRequest.RatingR\x06rating\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"D\n" +
 	"\x06Rating\x12\x16\n" +
 	"\x12RATING_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -2718,7 +2736,7 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\bPageKeys\x12!.kith.v1.PageDirectoryKeysRequest\x1a\x16.kith.v1.DirectoryKeys\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12^\n" +
 	"\x04Show\x12\x1e.kith.v1.ShowDiscoveredRequest\x1a\x16.kith.v1.DiscoveryItem\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\bShowPage\x12\".kith.v1.ShowDiscoveredPageRequest\x1a\x16.kith.v1.DiscoveryItem\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12b\n" +
-	"\x0fReviewRelations\x12\x1f.kith.v1.ReviewRelationsRequest\x1a .kith.v1.ReviewRelationsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
+	"\x0fReviewRelations\x12\x1f.kith.v1.ReviewRelationsRequest\x1a .kith.v1.ReviewRelationsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12W\n" +
 	"\x06Review\x12\x1e.kith.v1.ReviewListingsRequest\x1a\x1f.kith.v1.ReviewListingsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

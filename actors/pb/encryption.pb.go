@@ -160,6 +160,7 @@ type AckEncryptedRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Address        string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // The calling device's address.
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -213,6 +214,13 @@ func (x *AckEncryptedRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *AckEncryptedRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type AckEncryptedResponse struct {
@@ -846,11 +854,12 @@ const file_actors_feature_e2ee_encryption_encryption_proto_rawDesc = "" +
 	"registered\x18\x03 \x01(\bR\n" +
 	"registered\x12\x14\n" +
 	"\x05since\x18\x04 \x01(\x04R\x05since\x12'\n" +
-	"\x0fexpired_through\x18\x05 \x01(\x04R\x0eexpiredThrough\"p\n" +
+	"\x0fexpired_through\x18\x05 \x01(\x04R\x0eexpiredThrough\"\x92\x01\n" +
 	"\x13AckEncryptedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1e\n" +
-	"\aaddress\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\aaddress\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x16\n" +
+	"\aaddress\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\aaddress\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x03R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x16\n" +
 	"\x14AckEncryptedResponse\"\x80\x01\n" +
 	"\x17VerifyCommitmentRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +

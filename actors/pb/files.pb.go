@@ -986,6 +986,7 @@ type OpenOnceRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1039,6 +1040,13 @@ func (x *OpenOnceRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *OpenOnceRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type OpenOnceResponse struct {
@@ -5970,12 +5978,13 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"U\n" +
 	"\x13SharedFilesResponse\x12&\n" +
 	"\x06events\x18\x01 \x03(\v2\x0e.kith.v1.EventR\x06events\x12\x16\n" +
-	"\x06before\x18\x02 \x01(\x04R\x06before\"k\n" +
+	"\x06before\x18\x02 \x01(\x04R\x06before\"\x8d\x01\n" +
 	"\x0fOpenOnceRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\",\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\",\n" +
 	"\x10OpenOnceResponse\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\"L\n" +
 	"\x0fOpenableRequest\x12'\n" +
@@ -6232,7 +6241,7 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\bmetadata\x18\x02 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04uses\x18\x04 \x01(\rR\x04uses\x12\x16\n" +
-	"\x06covers\x18\x05 \x01(\rR\x06covers:i\x9a\xb5\x18e\b\xa7\x02\x1aRto keep a file in other people’s chats after its uploader’s account is deleted0\x03@\x01J\x01\bR\x03refX\x01\"\x81\x02\n" +
+	"\x06covers\x18\x05 \x01(\rR\x06covers:i\x9a\xb5\x18e\b\xa7\x02\x1aRto keep a file in other people’s chats after its uploader’s account is deleted0\x03@\x02J\x01\bR\x03refX\x01\"\x81\x02\n" +
 	"\tFileSpace\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x18\n" +
 	"\auploads\x18\x02 \x01(\rR\auploads\x12\x1d\n" +
@@ -6294,16 +6303,16 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12j\n" +
 	"\x0eDescribeForApp\x12 .kith.v1.DescribeAppFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12F\n" +
 	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12`\n" +
-	"\x0fAnnounceDeleted\x12#.kith.v1.AnnounceDeletedFileRequest\x1a\x1a.kith.v1.ScrubFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12L\n" +
-	"\x05Scrub\x12\x19.kith.v1.ScrubFileRequest\x1a\x1a.kith.v1.ScrubFileResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12O\n" +
+	"\x0fAnnounceDeleted\x12#.kith.v1.AnnounceDeletedFileRequest\x1a\x1a.kith.v1.ScrubFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12L\n" +
+	"\x05Scrub\x12\x19.kith.v1.ScrubFileRequest\x1a\x1a.kith.v1.ScrubFileResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12O\n" +
 	"\n" +
-	"KeepOrphan\x12\x1a.kith.v1.KeepOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12M\n" +
-	"\tUseOrphan\x12\x19.kith.v1.UseOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
-	"\fExpireOrphan\x12\x1c.kith.v1.ExpireOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12U\n" +
-	"\rReviewOrphans\x12\x1d.kith.v1.ReviewOrphansRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Q\n" +
-	"\vShareOrphan\x12\x1b.kith.v1.ShareOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12[\n" +
+	"KeepOrphan\x12\x1a.kith.v1.KeepOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12M\n" +
+	"\tUseOrphan\x12\x19.kith.v1.UseOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12S\n" +
+	"\fExpireOrphan\x12\x1c.kith.v1.ExpireOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12U\n" +
+	"\rReviewOrphans\x12\x1d.kith.v1.ReviewOrphansRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12Q\n" +
+	"\vShareOrphan\x12\x1b.kith.v1.ShareOrphanRequest\x1a\x17.kith.v1.OrphanResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12[\n" +
 	"\n" +
-	"FindOrphan\x12\x1a.kith.v1.FindOrphanRequest\x1a\x1b.kith.v1.FindOrphanResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12O\n" +
+	"FindOrphan\x12\x1a.kith.v1.FindOrphanRequest\x1a\x1b.kith.v1.FindOrphanResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x02\x90\x02\x01\x12O\n" +
 	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Expire\x12\x1a.kith.v1.ExpireFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12V\n" +

@@ -5575,7 +5575,7 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"RevokeLink\x12 .kith.v1.RevokeInviteLinkRequest\x1a!.kith.v1.RevokeInviteLinkResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12_\n" +
 	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12S\n" +
 	"\n" +
-	"AuditReply\x12\x1a.kith.v1.AuditReplyRequest\x1a\x1b.kith.v1.AuditReplyResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
+	"AuditReply\x12\x1a.kith.v1.AuditReplyRequest\x1a\x1b.kith.v1.AuditReplyResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12W\n" +
 	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12t\n" +
 	"\x0fMembersToInvite\x12\x1f.kith.v1.MembersToInviteRequest\x1a .kith.v1.MembersToInviteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
 	"\tMemberIds\x12\x19.kith.v1.MemberIdsRequest\x1a\x1a.kith.v1.MemberIdsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12q\n" +

@@ -95,6 +95,7 @@ type StartLiveRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // How long to share, from 60 to the `max_seconds` returned by Live.Own.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`    // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -148,6 +149,13 @@ func (x *StartLiveRequest) GetSeconds() uint32 {
 		return x.Seconds
 	}
 	return 0
+}
+
+func (x *StartLiveRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type StartLiveResponse struct {
@@ -211,6 +219,7 @@ type MoveLiveRequest struct {
 	// The proximity alert radius in meters, up to 100,000. When another member who is sharing comes within
 	// it, both users receive CameNear. Zero turns the alert off.
 	NearM         uint32 `protobuf:"varint,4,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -273,6 +282,13 @@ func (x *MoveLiveRequest) GetNearM() uint32 {
 	return 0
 }
 
+func (x *MoveLiveRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type MoveLiveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -314,6 +330,7 @@ type StopLiveRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -367,6 +384,13 @@ func (x *StopLiveRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *StopLiveRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type StopLiveResponse struct {
@@ -1608,26 +1632,29 @@ const file_actors_feature_location_live_live_proto_rawDesc = "" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x1d\n" +
 	"\n" +
 	"accuracy_m\x18\x03 \x01(\rR\taccuracyM\x12\x18\n" +
-	"\aheading\x18\x04 \x01(\rR\aheading\"t\n" +
+	"\aheading\x18\x04 \x01(\rR\aheading\"\x90\x01\n" +
 	"\x10StartLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
-	"\aseconds\x18\x03 \x01(\rR\aseconds\";\n" +
+	"\aseconds\x18\x03 \x01(\rR\aseconds\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\";\n" +
 	"\x11StartLiveResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\"\x8d\x01\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"\xaf\x01\n" +
 	"\x0fMoveLiveRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12(\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12(\n" +
 	"\x05point\x18\x03 \x01(\v2\x12.kith.v1.LivePointR\x05point\x12\x15\n" +
-	"\x06near_m\x18\x04 \x01(\rR\x05nearM\"\x12\n" +
-	"\x10MoveLiveResponse\"k\n" +
+	"\x06near_m\x18\x04 \x01(\rR\x05nearM\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x12\n" +
+	"\x10MoveLiveResponse\"\x8d\x01\n" +
 	"\x0fStopLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x12\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x12\n" +
 	"\x10StopLiveResponse\":\n" +
 	"\x0fListLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"9\n" +

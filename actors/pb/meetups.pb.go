@@ -1020,6 +1020,7 @@ type ChangeMeetupRequest struct {
 	Address        *string                `protobuf:"bytes,7,opt,name=address,proto3,oneof" json:"address,omitempty"`
 	Seats          *uint32                `protobuf:"varint,8,opt,name=seats,proto3,oneof" json:"seats,omitempty"`
 	Guests         *uint32                `protobuf:"varint,9,opt,name=guests,proto3,oneof" json:"guests,omitempty"` // A lower limit applies to waitlisted users, but not to seats already reserved.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`        // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1117,6 +1118,13 @@ func (x *ChangeMeetupRequest) GetGuests() uint32 {
 	return 0
 }
 
+func (x *ChangeMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type ChangeMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1161,6 +1169,7 @@ type MoveMeetupRequest struct {
 	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`    // The date's number. Defaults to 1.
 	Starts         string                 `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"` // A local time in the meetup's time zone. See CreateMeetupRequest.starts.
 	Ends           string                 `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1237,6 +1246,13 @@ func (x *MoveMeetupRequest) GetEnds() string {
 	return ""
 }
 
+func (x *MoveMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type MoveMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1278,7 +1294,8 @@ type CancelMeetupRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Zero means all dates that have not ended.
+	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`    // The date's number. Zero means all dates that have not ended.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1341,6 +1358,13 @@ func (x *CancelMeetupRequest) GetDate() uint32 {
 	return 0
 }
 
+func (x *CancelMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type CancelMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1386,6 +1410,7 @@ type AnswerMeetupRequest struct {
 	State          Attendance_State       `protobuf:"varint,5,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"` // GOING, MAYBE or NOT_GOING. Leave unset to withdraw the RSVP.
 	Guests         uint32                 `protobuf:"varint,6,opt,name=guests,proto3" json:"guests,omitempty"`                             // The number of guests. Allowed only with GOING.
 	Unlisted       bool                   `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                         // Hides the RSVP from everyone except the organizer.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                              // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1467,6 +1492,13 @@ func (x *AnswerMeetupRequest) GetUnlisted() bool {
 		return x.Unlisted
 	}
 	return false
+}
+
+func (x *AnswerMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address.
@@ -1719,7 +1751,8 @@ type RemoveAttendeeRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Defaults to 1.
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"` // Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER.
+	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`    // Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1796,6 +1829,13 @@ func (x *RemoveAttendeeRequest) GetUndo() bool {
 	return false
 }
 
+func (x *RemoveAttendeeRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type RemoveAttendeeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1841,6 +1881,7 @@ type CheckInRequest struct {
 	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Defaults to 1.
 	Code           string                 `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`  // The check-in code. Case, spaces and hyphens are ignored.
 	UserId         string                 `protobuf:"bytes,6,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1913,6 +1954,13 @@ func (x *CheckInRequest) GetCode() string {
 func (x *CheckInRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
+	}
+	return ""
+}
+
+func (x *CheckInRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
 	}
 	return ""
 }
@@ -3954,18 +4002,19 @@ const file_actors_feature_community_meetups_meetups_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x12\n" +
 	"\x10MyMeetupsRequest\"B\n" +
 	"\x11MyMeetupsResponse\x12-\n" +
-	"\ameetups\x18\x01 \x03(\v2\x13.kith.v1.MeetupItemR\ameetups\"\xfd\x02\n" +
+	"\ameetups\x18\x01 \x03(\v2\x13.kith.v1.MeetupItemR\ameetups\"\x9f\x03\n" +
 	"\x13ChangeMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1f\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1f\n" +
 	"\x05title\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x02H\x00R\x05title\x88\x01\x01\x12+\n" +
 	"\vdescription\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x02H\x01R\vdescription\x88\x01\x01\x12\x1d\n" +
 	"\x04area\x18\x06 \x01(\tB\x04\xb8\xb5\x18\x04H\x02R\x04area\x88\x01\x01\x12#\n" +
 	"\aaddress\x18\a \x01(\tB\x04\xb8\xb5\x18\x01H\x03R\aaddress\x88\x01\x01\x12\x19\n" +
 	"\x05seats\x18\b \x01(\rH\x04R\x05seats\x88\x01\x01\x12\x1b\n" +
-	"\x06guests\x18\t \x01(\rH\x05R\x06guests\x88\x01\x01B\b\n" +
+	"\x06guests\x18\t \x01(\rH\x05R\x06guests\x88\x01\x01\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epochB\b\n" +
 	"\x06_titleB\x0e\n" +
 	"\f_descriptionB\a\n" +
 	"\x05_areaB\n" +
@@ -3973,32 +4022,35 @@ const file_actors_feature_community_meetups_meetups_proto_rawDesc = "" +
 	"\b_addressB\b\n" +
 	"\x06_seatsB\t\n" +
 	"\a_guests\"\x16\n" +
-	"\x14ChangeMeetupResponse\"\xb9\x01\n" +
+	"\x14ChangeMeetupResponse\"\xdb\x01\n" +
 	"\x11MoveMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x1c\n" +
 	"\x06starts\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04R\x06starts\x12\x18\n" +
-	"\x04ends\x18\x06 \x01(\tB\x04\xb8\xb5\x18\x04R\x04ends\"\x14\n" +
-	"\x12MoveMeetupResponse\"\x83\x01\n" +
+	"\x04ends\x18\x06 \x01(\tB\x04\xb8\xb5\x18\x04R\x04ends\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x14\n" +
+	"\x12MoveMeetupResponse\"\xa5\x01\n" +
 	"\x13CancelMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04date\x18\x04 \x01(\rR\x04date\"\x16\n" +
-	"\x14CancelMeetupResponse\"\xe8\x01\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x12\n" +
+	"\x04date\x18\x04 \x01(\rR\x04date\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x16\n" +
+	"\x14CancelMeetupResponse\"\x8a\x02\n" +
 	"\x13AnswerMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12/\n" +
 	"\x05state\x18\x05 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06guests\x18\x06 \x01(\rR\x06guests\x12\x1a\n" +
-	"\bunlisted\x18\a \x01(\bR\bunlisted\"?\n" +
+	"\bunlisted\x18\a \x01(\bR\bunlisted\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"?\n" +
 	"\x14AnswerMeetupResponse\x12'\n" +
 	"\x04mine\x18\x01 \x01(\v2\x13.kith.v1.AttendanceR\x04mine\"\xc6\x01\n" +
 	"\x16MeetupAttendeesRequest\x12'\n" +
@@ -4014,24 +4066,26 @@ const file_actors_feature_community_meetups_meetups_proto_rawDesc = "" +
 	"\bAttendee\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06guests\x18\x02 \x01(\rR\x06guests\x12\x18\n" +
-	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xb2\x01\n" +
+	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xd4\x01\n" +
 	"\x15RemoveAttendeeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x12\n" +
-	"\x04undo\x18\x06 \x01(\bR\x04undo\"\x18\n" +
-	"\x16RemoveAttendeeResponse\"\xb1\x01\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x18\n" +
+	"\x16RemoveAttendeeResponse\"\xd3\x01\n" +
 	"\x0eCheckInRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x18\n" +
 	"\x04code\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04R\x04code\x12\x17\n" +
-	"\auser_id\x18\x06 \x01(\tR\x06userId\"X\n" +
+	"\auser_id\x18\x06 \x01(\tR\x06userId\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"X\n" +
 	"\x0fCheckInResponse\x12\x16\n" +
 	"\x06guests\x18\x01 \x01(\rR\x06guests\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x17\n" +

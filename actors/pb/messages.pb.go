@@ -141,7 +141,7 @@ func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallRecord_Outcome.Descriptor instead.
 func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -236,7 +236,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71, 0}
 }
 
 type ExportMessagesRequest struct {
@@ -408,7 +408,11 @@ type SendRequest struct {
 	// The seq of the last message that the sender had seen when they wrote this one. Messages up to it are marked as
 	// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
 	// conversation marks all.
-	LastSeenSeq   uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	LastSeenSeq uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	// Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
+	// backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
+	// lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -518,6 +522,13 @@ func (x *SendRequest) GetLastSeenSeq() uint64 {
 		return x.LastSeenSeq
 	}
 	return 0
+}
+
+func (x *SendRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
@@ -836,6 +847,7 @@ type ForwardRequest struct {
 	AutoDeleteSeconds uint32   `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
 	Silent            bool     `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`                                                  // As in SendRequest.
 	LastSeenSeq       uint64   `protobuf:"varint,7,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`                   // As in SendRequest. It is a seq of the destination.
+	Epoch             string   `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                                                   // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -917,6 +929,13 @@ func (x *ForwardRequest) GetLastSeenSeq() uint64 {
 		return x.LastSeenSeq
 	}
 	return 0
+}
+
+func (x *ForwardRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ForwardResponse struct {
@@ -1239,6 +1258,102 @@ func (x *IsProtectedResponse) GetEphemeral() bool {
 	return false
 }
 
+type SharedHeadRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Epoch          string                 `protobuf:"bytes,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SharedHeadRequest) Reset() {
+	*x = SharedHeadRequest{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedHeadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedHeadRequest) ProtoMessage() {}
+
+func (x *SharedHeadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedHeadRequest.ProtoReflect.Descriptor instead.
+func (*SharedHeadRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SharedHeadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SharedHeadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
+type SharedHeadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The largest uint64 if every seq can be trusted, or if the caller cannot read the conversation.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SharedHeadResponse) Reset() {
+	*x = SharedHeadResponse{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedHeadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedHeadResponse) ProtoMessage() {}
+
+func (x *SharedHeadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedHeadResponse.ProtoReflect.Descriptor instead.
+func (*SharedHeadResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *SharedHeadResponse) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 type MayAttributeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1248,7 +1363,7 @@ type MayAttributeRequest struct {
 
 func (x *MayAttributeRequest) Reset() {
 	*x = MayAttributeRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1260,7 +1375,7 @@ func (x *MayAttributeRequest) String() string {
 func (*MayAttributeRequest) ProtoMessage() {}
 
 func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1388,7 @@ func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
 func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MayAttributeRequest) GetUserId() string {
@@ -1292,7 +1407,7 @@ type MayAttributeResponse struct {
 
 func (x *MayAttributeResponse) Reset() {
 	*x = MayAttributeResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1419,7 @@ func (x *MayAttributeResponse) String() string {
 func (*MayAttributeResponse) ProtoMessage() {}
 
 func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1432,7 @@ func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
 func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MayAttributeResponse) GetYes() bool {
@@ -1337,7 +1452,7 @@ type RecordCopiesRequest struct {
 
 func (x *RecordCopiesRequest) Reset() {
 	*x = RecordCopiesRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1464,7 @@ func (x *RecordCopiesRequest) String() string {
 func (*RecordCopiesRequest) ProtoMessage() {}
 
 func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1477,7 @@ func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RecordCopiesRequest) GetSeqs() []uint64 {
@@ -1387,7 +1502,7 @@ type RecordCopiesResponse struct {
 
 func (x *RecordCopiesResponse) Reset() {
 	*x = RecordCopiesResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1399,7 +1514,7 @@ func (x *RecordCopiesResponse) String() string {
 func (*RecordCopiesResponse) ProtoMessage() {}
 
 func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1412,7 +1527,7 @@ func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 type RevokeCopiesRequest struct {
@@ -1425,7 +1540,7 @@ type RevokeCopiesRequest struct {
 
 func (x *RevokeCopiesRequest) Reset() {
 	*x = RevokeCopiesRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1552,7 @@ func (x *RevokeCopiesRequest) String() string {
 func (*RevokeCopiesRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1565,7 @@ func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
@@ -1475,7 +1590,7 @@ type RevokeCopiesResponse struct {
 
 func (x *RevokeCopiesResponse) Reset() {
 	*x = RevokeCopiesResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1487,7 +1602,7 @@ func (x *RevokeCopiesResponse) String() string {
 func (*RevokeCopiesResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1500,7 +1615,7 @@ func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 type RevokeCopiesPageRequest struct {
@@ -1513,7 +1628,7 @@ type RevokeCopiesPageRequest struct {
 
 func (x *RevokeCopiesPageRequest) Reset() {
 	*x = RevokeCopiesPageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1640,7 @@ func (x *RevokeCopiesPageRequest) String() string {
 func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1653,7 @@ func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
@@ -1563,7 +1678,7 @@ type RevokeCopiesPageResponse struct {
 
 func (x *RevokeCopiesPageResponse) Reset() {
 	*x = RevokeCopiesPageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1575,7 +1690,7 @@ func (x *RevokeCopiesPageResponse) String() string {
 func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1588,7 +1703,7 @@ func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 type EraseCopiesPageRequest struct {
@@ -1603,7 +1718,7 @@ type EraseCopiesPageRequest struct {
 
 func (x *EraseCopiesPageRequest) Reset() {
 	*x = EraseCopiesPageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1730,7 @@ func (x *EraseCopiesPageRequest) String() string {
 func (*EraseCopiesPageRequest) ProtoMessage() {}
 
 func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1743,7 @@ func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EraseCopiesPageRequest) GetMember() uint32 {
@@ -1667,7 +1782,7 @@ type EraseCopiesPageResponse struct {
 
 func (x *EraseCopiesPageResponse) Reset() {
 	*x = EraseCopiesPageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1794,7 @@ func (x *EraseCopiesPageResponse) String() string {
 func (*EraseCopiesPageResponse) ProtoMessage() {}
 
 func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1807,7 @@ func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 type EditRequest struct {
@@ -1705,13 +1820,14 @@ type EditRequest struct {
 	// The new inline keyboard. Only bots can set it, and they can omit `content` to keep it. Every edit
 	// replaces the keyboard, so an edit without one removes it.
 	Markup        *ReplyMarkup `protobuf:"bytes,5,opt,name=markup,proto3" json:"markup,omitempty"`
+	Epoch         string       `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1723,7 +1839,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1736,7 +1852,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1774,6 +1890,13 @@ func (x *EditRequest) GetMarkup() *ReplyMarkup {
 	return nil
 }
 
+func (x *EditRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type EditResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the MessageEdited event, or 0 if the content was unchanged.
@@ -1783,7 +1906,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1918,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1931,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1830,14 +1953,15 @@ type RevokeRequest struct {
 	EnforceWindow bool   `protobuf:"varint,5,opt,name=enforce_window,json=enforceWindow,proto3" json:"enforce_window,omitempty"` // Applies the author's time limit to a server key that acts as the tenant.
 	// Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
 	// DELETE_MESSAGES right.
-	WithReplies   bool `protobuf:"varint,6,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
+	WithReplies   bool   `protobuf:"varint,6,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1973,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1986,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1907,6 +2031,13 @@ func (x *RevokeRequest) GetWithReplies() bool {
 	return false
 }
 
+func (x *RevokeRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 // RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked.
 type RevokeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1917,7 +2048,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2060,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2073,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1960,7 +2091,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2103,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2116,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -2005,7 +2136,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2148,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2161,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -2087,13 +2218,14 @@ type DeleteRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2237,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2250,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -2142,6 +2274,13 @@ func (x *DeleteRequest) GetSeqs() []uint64 {
 	return nil
 }
 
+func (x *DeleteRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type DeleteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2150,7 +2289,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2162,7 +2301,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2175,7 +2314,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 type ClearHistoryRequest struct {
@@ -2187,14 +2326,15 @@ type ClearHistoryRequest struct {
 	Through uint64 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
 	// Also remove the chat from the caller's list until its next message, unpin it and delete its draft. See
 	// `deleted` in DialogState. To remove a group permanently, leave it.
-	DeleteChat    bool `protobuf:"varint,4,opt,name=delete_chat,json=deleteChat,proto3" json:"delete_chat,omitempty"`
+	DeleteChat    bool   `protobuf:"varint,4,opt,name=delete_chat,json=deleteChat,proto3" json:"delete_chat,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2346,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2359,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -2250,6 +2390,13 @@ func (x *ClearHistoryRequest) GetDeleteChat() bool {
 	return false
 }
 
+func (x *ClearHistoryRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type ClearHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2258,7 +2405,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2270,7 +2417,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2283,7 +2430,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 type EraseClearedPageRequest struct {
@@ -2296,7 +2443,7 @@ type EraseClearedPageRequest struct {
 
 func (x *EraseClearedPageRequest) Reset() {
 	*x = EraseClearedPageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2455,7 @@ func (x *EraseClearedPageRequest) String() string {
 func (*EraseClearedPageRequest) ProtoMessage() {}
 
 func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2468,7 @@ func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EraseClearedPageRequest) GetAfter() uint64 {
@@ -2346,7 +2493,7 @@ type EraseClearedPageResponse struct {
 
 func (x *EraseClearedPageResponse) Reset() {
 	*x = EraseClearedPageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2505,7 @@ func (x *EraseClearedPageResponse) String() string {
 func (*EraseClearedPageResponse) ProtoMessage() {}
 
 func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2518,7 @@ func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 type EraseUnreadableRequest struct {
@@ -2384,7 +2531,7 @@ type EraseUnreadableRequest struct {
 
 func (x *EraseUnreadableRequest) Reset() {
 	*x = EraseUnreadableRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2543,7 @@ func (x *EraseUnreadableRequest) String() string {
 func (*EraseUnreadableRequest) ProtoMessage() {}
 
 func (x *EraseUnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2556,7 @@ func (x *EraseUnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUnreadableRequest.ProtoReflect.Descriptor instead.
 func (*EraseUnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EraseUnreadableRequest) GetAfter() uint64 {
@@ -2434,7 +2581,7 @@ type EraseUnreadableResponse struct {
 
 func (x *EraseUnreadableResponse) Reset() {
 	*x = EraseUnreadableResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2593,7 @@ func (x *EraseUnreadableResponse) String() string {
 func (*EraseUnreadableResponse) ProtoMessage() {}
 
 func (x *EraseUnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2606,7 @@ func (x *EraseUnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUnreadableResponse.ProtoReflect.Descriptor instead.
 func (*EraseUnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 type PurgePageRequest struct {
@@ -2471,7 +2618,7 @@ type PurgePageRequest struct {
 
 func (x *PurgePageRequest) Reset() {
 	*x = PurgePageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2483,7 +2630,7 @@ func (x *PurgePageRequest) String() string {
 func (*PurgePageRequest) ProtoMessage() {}
 
 func (x *PurgePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2496,7 +2643,7 @@ func (x *PurgePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgePageRequest.ProtoReflect.Descriptor instead.
 func (*PurgePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PurgePageRequest) GetRanges() []*Interval {
@@ -2514,7 +2661,7 @@ type PurgePageResponse struct {
 
 func (x *PurgePageResponse) Reset() {
 	*x = PurgePageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2673,7 @@ func (x *PurgePageResponse) String() string {
 func (*PurgePageResponse) ProtoMessage() {}
 
 func (x *PurgePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2686,7 @@ func (x *PurgePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgePageResponse.ProtoReflect.Descriptor instead.
 func (*PurgePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -2563,7 +2710,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2722,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2735,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2707,7 +2854,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2719,7 +2866,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2732,7 +2879,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2797,7 +2944,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2809,7 +2956,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2822,7 +2969,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -3126,7 +3273,7 @@ type CallRecord struct {
 
 func (x *CallRecord) Reset() {
 	*x = CallRecord{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3285,7 @@ func (x *CallRecord) String() string {
 func (*CallRecord) ProtoMessage() {}
 
 func (x *CallRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3298,7 @@ func (x *CallRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRecord.ProtoReflect.Descriptor instead.
 func (*CallRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallRecord) GetCallId() uint64 {
@@ -3206,7 +3353,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3218,7 +3365,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3231,7 +3378,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -3350,7 +3497,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3362,7 +3509,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3375,7 +3522,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -3409,7 +3556,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3421,7 +3568,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3434,7 +3581,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -3509,7 +3656,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3521,7 +3668,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3534,7 +3681,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -3578,7 +3725,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +3737,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +3750,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Text) GetText() string {
@@ -3644,7 +3791,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3656,7 +3803,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3669,7 +3816,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TextEntity) GetType() string {
@@ -3713,7 +3860,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3725,7 +3872,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3738,7 +3885,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Media) GetRef() string {
@@ -3778,7 +3925,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3790,7 +3937,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3803,7 +3950,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3875,7 +4022,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +4034,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +4047,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3954,7 +4101,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +4113,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4126,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -4050,7 +4197,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4062,7 +4209,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4075,7 +4222,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -4113,7 +4260,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4272,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4285,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Post) GetText() *Text {
@@ -4174,7 +4321,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4186,7 +4333,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4199,7 +4346,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -4229,7 +4376,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4241,7 +4388,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4254,7 +4401,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *File) GetMedia() *Media {
@@ -4304,7 +4451,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4316,7 +4463,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4329,7 +4476,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -4366,7 +4513,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4378,7 +4525,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4391,7 +4538,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -4431,7 +4578,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4443,7 +4590,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4456,7 +4603,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Link) GetUrl() string {
@@ -4520,7 +4667,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4532,7 +4679,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4545,7 +4692,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -4588,7 +4735,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4600,7 +4747,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4613,7 +4760,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -4635,7 +4782,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4647,7 +4794,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4660,7 +4807,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Contact) GetName() string {
@@ -4698,7 +4845,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4710,7 +4857,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4723,7 +4870,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Custom) GetType() string {
@@ -4762,7 +4909,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4774,7 +4921,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4787,7 +4934,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4844,7 +4991,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4856,7 +5003,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4869,7 +5016,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -5005,7 +5152,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5017,7 +5164,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5030,7 +5177,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Imported) GetAuthorName() string {
@@ -5077,7 +5224,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5089,7 +5236,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5102,7 +5249,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Generated) GetProvider() string {
@@ -5165,7 +5312,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5177,7 +5324,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5190,7 +5337,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -5210,7 +5357,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5222,7 +5369,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5235,7 +5382,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -5263,7 +5410,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5275,7 +5422,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5288,7 +5435,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -5317,7 +5464,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5476,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5489,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -5372,7 +5519,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5531,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5544,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -5426,7 +5573,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5438,7 +5585,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5451,7 +5598,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -5482,7 +5629,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5494,7 +5641,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5507,7 +5654,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -5544,7 +5691,7 @@ type ExportMessagesResponse_Item struct {
 
 func (x *ExportMessagesResponse_Item) Reset() {
 	*x = ExportMessagesResponse_Item{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5556,7 +5703,7 @@ func (x *ExportMessagesResponse_Item) String() string {
 func (*ExportMessagesResponse_Item) ProtoMessage() {}
 
 func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5620,7 +5767,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +5779,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +5792,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -5711,21 +5858,22 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12*\n" +
 	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x16\n" +
-	"\x06system\x18\x05 \x01(\bR\x06system\"\xd2\x03\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\x80\x04\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x120\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x12$\n" +
-	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x12*\n" +
+	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyB\x04\xc0\xb5\x18\x02R\x05reply\x12*\n" +
 	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
-	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\x124\n" +
-	"\vfile_source\x188 \x01(\v2\x13.kith.v1.FileSourceR\n" +
+	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\x12:\n" +
+	"\vfile_source\x188 \x01(\v2\x13.kith.v1.FileSourceB\x04\xc0\xb5\x18\x01R\n" +
 	"fileSource\x12\x16\n" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x122\n" +
 	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12!\n" +
-	"\x03via\x18B \x01(\v2\x0f.kith.v1.ViaBotR\x03via\x12\"\n" +
-	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\"\x90\x01\n" +
+	"\x03via\x18B \x01(\v2\x0f.kith.v1.ViaBotR\x03via\x12(\n" +
+	"\rlast_seen_seq\x18\t \x01(\x04B\x04\xc0\xb5\x18\x03R\vlastSeenSeq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x90\x01\n" +
 	"\x06ViaBot\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x122\n" +
 	"\x06markup\x18\x02 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\x1d\n" +
@@ -5756,16 +5904,17 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
-	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\x86\x02\n" +
+	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\xae\x02\n" +
 	"\x0eForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12,\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04seqs\x18\x03 \x03(\x04B\x04\xc0\xb5\x18\x01R\x04seqs\x12,\n" +
 	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
 	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
-	"\x06silent\x18\x06 \x01(\bR\x06silent\x12\"\n" +
-	"\rlast_seen_seq\x18\a \x01(\x04R\vlastSeenSeq\"%\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\x12(\n" +
+	"\rlast_seen_seq\x18\a \x01(\x04B\x04\xc0\xb5\x18\x03R\vlastSeenSeq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"T\n" +
 	"\x15ReadForForwardRequest\x12'\n" +
@@ -5784,7 +5933,12 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"E\n" +
 	"\x13IsProtectedResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x1c\n" +
-	"\tephemeral\x18\x02 \x01(\bR\tephemeral\".\n" +
+	"\tephemeral\x18\x02 \x01(\bR\tephemeral\"R\n" +
+	"\x11SharedHeadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\tR\x05epoch\"&\n" +
+	"\x12SharedHeadResponse\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\".\n" +
 	"\x13MayAttributeRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"(\n" +
 	"\x14MayAttributeResponse\x12\x10\n" +
@@ -5806,24 +5960,26 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\x04R\x04user\x12\x15\n" +
 	"\x06is_bot\x18\x04 \x01(\bR\x05isBot\"\x19\n" +
-	"\x17EraseCopiesPageResponse\"\xcd\x01\n" +
+	"\x17EraseCopiesPageResponse\"\xef\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x120\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x120\n" +
 	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x122\n" +
-	"\x06markup\x18\x05 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\" \n" +
+	"\x06markup\x18\x05 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\" \n" +
 	"\fEditResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xd1\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xf3\x01\n" +
 	"\rRevokeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1c\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1c\n" +
 	"\x06reason\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\x12%\n" +
 	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\x12!\n" +
-	"\fwith_replies\x18\x06 \x01(\bR\vwithReplies\"\"\n" +
+	"\fwith_replies\x18\x06 \x01(\bR\vwithReplies\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
 	"\x14MessageLimitsRequest\"\x8f\x02\n" +
@@ -5835,20 +5991,22 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\fclear_direct\x18\x05 \x01(\bR\vclearDirect\x12\x10\n" +
 	"\x03now\x18\x06 \x01(\x03R\x03now\x12\x1f\n" +
 	"\vclock_speed\x18\a \x01(\rR\n" +
-	"clockSpeed\"k\n" +
+	"clockSpeed\"\x8d\x01\n" +
 	"\rDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\"\x10\n" +
-	"\x0eDeleteResponse\"\x98\x01\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04seqs\x18\x03 \x03(\x04B\x04\xc0\xb5\x18\x02R\x04seqs\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x10\n" +
+	"\x0eDeleteResponse\"\xba\x01\n" +
 	"\x13ClearHistoryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
-	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x1f\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1e\n" +
+	"\athrough\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x03R\athrough\x12\x1f\n" +
 	"\vdelete_chat\x18\x04 \x01(\bR\n" +
-	"deleteChat\"\x16\n" +
+	"deleteChat\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x16\n" +
 	"\x14ClearHistoryResponse\"I\n" +
 	"\x17EraseClearedPageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
@@ -6134,7 +6292,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +
-	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xb3\x0e\n" +
+	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x9a\x0f\n" +
 	"\bMessages\x12S\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\x12Q\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12X\n" +
@@ -6142,11 +6300,13 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
 	"\fClearHistory\x12\x1c.kith.v1.ClearHistoryRequest\x1a\x1d.kith.v1.ClearHistoryResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12e\n" +
 	"\x10EraseClearedPage\x12 .kith.v1.EraseClearedPageRequest\x1a!.kith.v1.EraseClearedPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
-	"\x0fEraseUnreadable\x12\x1f.kith.v1.EraseUnreadableRequest\x1a .kith.v1.EraseUnreadableResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
-	"\tPurgePage\x12\x19.kith.v1.PurgePageRequest\x1a\x1a.kith.v1.PurgePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12d\n" +
+	"\x0fEraseUnreadable\x12\x1f.kith.v1.EraseUnreadableRequest\x1a .kith.v1.EraseUnreadableResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12P\n" +
+	"\tPurgePage\x12\x19.kith.v1.PurgePageRequest\x1a\x1a.kith.v1.PurgePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12d\n" +
 	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"&\x8a\xb5\x18\"\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x98\x02\x02\x12q\n" +
 	"\x0eReadForForward\x12\x1e.kith.v1.ReadForForwardRequest\x1a\x1f.kith.v1.ReadForForwardResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
-	"\vIsProtected\x12\x1b.kith.v1.IsProtectedRequest\x1a\x1c.kith.v1.IsProtectedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\vIsProtected\x12\x1b.kith.v1.IsProtectedRequest\x1a\x1c.kith.v1.IsProtectedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12e\n" +
+	"\n" +
+	"SharedHead\x12\x1a.kith.v1.SharedHeadRequest\x1a\x1b.kith.v1.SharedHeadResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01\x12c\n" +
 	"\fMayAttribute\x12\x1c.kith.v1.MayAttributeRequest\x1a\x1d.kith.v1.MayAttributeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\fRecordCopies\x12\x1c.kith.v1.RecordCopiesRequest\x1a\x1d.kith.v1.RecordCopiesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\fRevokeCopies\x12\x1c.kith.v1.RevokeCopiesRequest\x1a\x1d.kith.v1.RevokeCopiesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12e\n" +
@@ -6169,7 +6329,7 @@ func file_actors_feature_messaging_messages_messages_proto_rawDescGZIP() []byte 
 }
 
 var file_actors_feature_messaging_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                   // 0: kith.v1.Readers.Kind
 	(CallRecord_Outcome)(0),             // 1: kith.v1.CallRecord.Outcome
@@ -6189,186 +6349,190 @@ var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(*ForwardedMessage)(nil),            // 15: kith.v1.ForwardedMessage
 	(*IsProtectedRequest)(nil),          // 16: kith.v1.IsProtectedRequest
 	(*IsProtectedResponse)(nil),         // 17: kith.v1.IsProtectedResponse
-	(*MayAttributeRequest)(nil),         // 18: kith.v1.MayAttributeRequest
-	(*MayAttributeResponse)(nil),        // 19: kith.v1.MayAttributeResponse
-	(*RecordCopiesRequest)(nil),         // 20: kith.v1.RecordCopiesRequest
-	(*RecordCopiesResponse)(nil),        // 21: kith.v1.RecordCopiesResponse
-	(*RevokeCopiesRequest)(nil),         // 22: kith.v1.RevokeCopiesRequest
-	(*RevokeCopiesResponse)(nil),        // 23: kith.v1.RevokeCopiesResponse
-	(*RevokeCopiesPageRequest)(nil),     // 24: kith.v1.RevokeCopiesPageRequest
-	(*RevokeCopiesPageResponse)(nil),    // 25: kith.v1.RevokeCopiesPageResponse
-	(*EraseCopiesPageRequest)(nil),      // 26: kith.v1.EraseCopiesPageRequest
-	(*EraseCopiesPageResponse)(nil),     // 27: kith.v1.EraseCopiesPageResponse
-	(*EditRequest)(nil),                 // 28: kith.v1.EditRequest
-	(*EditResponse)(nil),                // 29: kith.v1.EditResponse
-	(*RevokeRequest)(nil),               // 30: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),              // 31: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),        // 32: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil),       // 33: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),               // 34: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),              // 35: kith.v1.DeleteResponse
-	(*ClearHistoryRequest)(nil),         // 36: kith.v1.ClearHistoryRequest
-	(*ClearHistoryResponse)(nil),        // 37: kith.v1.ClearHistoryResponse
-	(*EraseClearedPageRequest)(nil),     // 38: kith.v1.EraseClearedPageRequest
-	(*EraseClearedPageResponse)(nil),    // 39: kith.v1.EraseClearedPageResponse
-	(*EraseUnreadableRequest)(nil),      // 40: kith.v1.EraseUnreadableRequest
-	(*EraseUnreadableResponse)(nil),     // 41: kith.v1.EraseUnreadableResponse
-	(*PurgePageRequest)(nil),            // 42: kith.v1.PurgePageRequest
-	(*PurgePageResponse)(nil),           // 43: kith.v1.PurgePageResponse
-	(*HistoryRequest)(nil),              // 44: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),             // 45: kith.v1.HistoryResponse
-	(*Content)(nil),                     // 46: kith.v1.Content
-	(*CallRecord)(nil),                  // 47: kith.v1.CallRecord
-	(*Invoice)(nil),                     // 48: kith.v1.Invoice
-	(*LabeledPrice)(nil),                // 49: kith.v1.LabeledPrice
-	(*PaymentReceipt)(nil),              // 50: kith.v1.PaymentReceipt
-	(*Encrypted)(nil),                   // 51: kith.v1.Encrypted
-	(*Text)(nil),                        // 52: kith.v1.Text
-	(*TextEntity)(nil),                  // 53: kith.v1.TextEntity
-	(*Media)(nil),                       // 54: kith.v1.Media
-	(*Image)(nil),                       // 55: kith.v1.Image
-	(*Voice)(nil),                       // 56: kith.v1.Voice
-	(*Video)(nil),                       // 57: kith.v1.Video
-	(*Album)(nil),                       // 58: kith.v1.Album
-	(*Post)(nil),                        // 59: kith.v1.Post
-	(*SharedPost)(nil),                  // 60: kith.v1.SharedPost
-	(*File)(nil),                        // 61: kith.v1.File
-	(*AudioTags)(nil),                   // 62: kith.v1.AudioTags
-	(*Sticker)(nil),                     // 63: kith.v1.Sticker
-	(*Link)(nil),                        // 64: kith.v1.Link
-	(*Location)(nil),                    // 65: kith.v1.Location
-	(*LiveLocation)(nil),                // 66: kith.v1.LiveLocation
-	(*Contact)(nil),                     // 67: kith.v1.Contact
-	(*Custom)(nil),                      // 68: kith.v1.Custom
-	(*Forwarded)(nil),                   // 69: kith.v1.Forwarded
-	(*MessageSent)(nil),                 // 70: kith.v1.MessageSent
-	(*Imported)(nil),                    // 71: kith.v1.Imported
-	(*Generated)(nil),                   // 72: kith.v1.Generated
-	(*ForwardedCopies)(nil),             // 73: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),               // 74: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),               // 75: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),             // 76: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),               // 77: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),              // 78: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),             // 79: kith.v1.MessagesExpired
-	(*ExportMessagesResponse_Item)(nil), // 80: kith.v1.ExportMessagesResponse.Item
-	(*Album_Item)(nil),                  // 81: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),                 // 82: kith.v1.ReplyMarkup
-	(*Interval)(nil),                    // 83: kith.v1.Interval
-	(*Event)(nil),                       // 84: kith.v1.Event
+	(*SharedHeadRequest)(nil),           // 18: kith.v1.SharedHeadRequest
+	(*SharedHeadResponse)(nil),          // 19: kith.v1.SharedHeadResponse
+	(*MayAttributeRequest)(nil),         // 20: kith.v1.MayAttributeRequest
+	(*MayAttributeResponse)(nil),        // 21: kith.v1.MayAttributeResponse
+	(*RecordCopiesRequest)(nil),         // 22: kith.v1.RecordCopiesRequest
+	(*RecordCopiesResponse)(nil),        // 23: kith.v1.RecordCopiesResponse
+	(*RevokeCopiesRequest)(nil),         // 24: kith.v1.RevokeCopiesRequest
+	(*RevokeCopiesResponse)(nil),        // 25: kith.v1.RevokeCopiesResponse
+	(*RevokeCopiesPageRequest)(nil),     // 26: kith.v1.RevokeCopiesPageRequest
+	(*RevokeCopiesPageResponse)(nil),    // 27: kith.v1.RevokeCopiesPageResponse
+	(*EraseCopiesPageRequest)(nil),      // 28: kith.v1.EraseCopiesPageRequest
+	(*EraseCopiesPageResponse)(nil),     // 29: kith.v1.EraseCopiesPageResponse
+	(*EditRequest)(nil),                 // 30: kith.v1.EditRequest
+	(*EditResponse)(nil),                // 31: kith.v1.EditResponse
+	(*RevokeRequest)(nil),               // 32: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),              // 33: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),        // 34: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),       // 35: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),               // 36: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),              // 37: kith.v1.DeleteResponse
+	(*ClearHistoryRequest)(nil),         // 38: kith.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),        // 39: kith.v1.ClearHistoryResponse
+	(*EraseClearedPageRequest)(nil),     // 40: kith.v1.EraseClearedPageRequest
+	(*EraseClearedPageResponse)(nil),    // 41: kith.v1.EraseClearedPageResponse
+	(*EraseUnreadableRequest)(nil),      // 42: kith.v1.EraseUnreadableRequest
+	(*EraseUnreadableResponse)(nil),     // 43: kith.v1.EraseUnreadableResponse
+	(*PurgePageRequest)(nil),            // 44: kith.v1.PurgePageRequest
+	(*PurgePageResponse)(nil),           // 45: kith.v1.PurgePageResponse
+	(*HistoryRequest)(nil),              // 46: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),             // 47: kith.v1.HistoryResponse
+	(*Content)(nil),                     // 48: kith.v1.Content
+	(*CallRecord)(nil),                  // 49: kith.v1.CallRecord
+	(*Invoice)(nil),                     // 50: kith.v1.Invoice
+	(*LabeledPrice)(nil),                // 51: kith.v1.LabeledPrice
+	(*PaymentReceipt)(nil),              // 52: kith.v1.PaymentReceipt
+	(*Encrypted)(nil),                   // 53: kith.v1.Encrypted
+	(*Text)(nil),                        // 54: kith.v1.Text
+	(*TextEntity)(nil),                  // 55: kith.v1.TextEntity
+	(*Media)(nil),                       // 56: kith.v1.Media
+	(*Image)(nil),                       // 57: kith.v1.Image
+	(*Voice)(nil),                       // 58: kith.v1.Voice
+	(*Video)(nil),                       // 59: kith.v1.Video
+	(*Album)(nil),                       // 60: kith.v1.Album
+	(*Post)(nil),                        // 61: kith.v1.Post
+	(*SharedPost)(nil),                  // 62: kith.v1.SharedPost
+	(*File)(nil),                        // 63: kith.v1.File
+	(*AudioTags)(nil),                   // 64: kith.v1.AudioTags
+	(*Sticker)(nil),                     // 65: kith.v1.Sticker
+	(*Link)(nil),                        // 66: kith.v1.Link
+	(*Location)(nil),                    // 67: kith.v1.Location
+	(*LiveLocation)(nil),                // 68: kith.v1.LiveLocation
+	(*Contact)(nil),                     // 69: kith.v1.Contact
+	(*Custom)(nil),                      // 70: kith.v1.Custom
+	(*Forwarded)(nil),                   // 71: kith.v1.Forwarded
+	(*MessageSent)(nil),                 // 72: kith.v1.MessageSent
+	(*Imported)(nil),                    // 73: kith.v1.Imported
+	(*Generated)(nil),                   // 74: kith.v1.Generated
+	(*ForwardedCopies)(nil),             // 75: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),               // 76: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),               // 77: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),             // 78: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),               // 79: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),              // 80: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),             // 81: kith.v1.MessagesExpired
+	(*ExportMessagesResponse_Item)(nil), // 82: kith.v1.ExportMessagesResponse.Item
+	(*Album_Item)(nil),                  // 83: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),                 // 84: kith.v1.ReplyMarkup
+	(*Interval)(nil),                    // 85: kith.v1.Interval
+	(*Event)(nil),                       // 86: kith.v1.Event
 }
 var file_actors_feature_messaging_messages_messages_proto_depIdxs = []int32{
-	80, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
-	46, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	82, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
+	48, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	10, // 2: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 3: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
 	8,  // 4: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
-	82, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	84, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
 	6,  // 6: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
-	82, // 7: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
+	84, // 7: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
 	0,  // 8: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
 	15, // 9: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	46, // 10: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	69, // 11: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	72, // 12: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	74, // 13: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	46, // 14: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	82, // 15: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	83, // 16: kith.v1.EraseUnreadableRequest.readable:type_name -> kith.v1.Interval
-	83, // 17: kith.v1.PurgePageRequest.ranges:type_name -> kith.v1.Interval
-	84, // 18: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	52, // 19: kith.v1.Content.text:type_name -> kith.v1.Text
-	55, // 20: kith.v1.Content.image:type_name -> kith.v1.Image
-	56, // 21: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	57, // 22: kith.v1.Content.video:type_name -> kith.v1.Video
-	61, // 23: kith.v1.Content.file:type_name -> kith.v1.File
-	63, // 24: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	64, // 25: kith.v1.Content.link:type_name -> kith.v1.Link
-	65, // 26: kith.v1.Content.location:type_name -> kith.v1.Location
-	67, // 27: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	68, // 28: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	58, // 29: kith.v1.Content.album:type_name -> kith.v1.Album
-	66, // 30: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	59, // 31: kith.v1.Content.post:type_name -> kith.v1.Post
-	60, // 32: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	51, // 33: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	48, // 34: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
-	50, // 35: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
-	47, // 36: kith.v1.Content.call:type_name -> kith.v1.CallRecord
+	48, // 10: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	71, // 11: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	74, // 12: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	76, // 13: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	48, // 14: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	84, // 15: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	85, // 16: kith.v1.EraseUnreadableRequest.readable:type_name -> kith.v1.Interval
+	85, // 17: kith.v1.PurgePageRequest.ranges:type_name -> kith.v1.Interval
+	86, // 18: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	54, // 19: kith.v1.Content.text:type_name -> kith.v1.Text
+	57, // 20: kith.v1.Content.image:type_name -> kith.v1.Image
+	58, // 21: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	59, // 22: kith.v1.Content.video:type_name -> kith.v1.Video
+	63, // 23: kith.v1.Content.file:type_name -> kith.v1.File
+	65, // 24: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	66, // 25: kith.v1.Content.link:type_name -> kith.v1.Link
+	67, // 26: kith.v1.Content.location:type_name -> kith.v1.Location
+	69, // 27: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	70, // 28: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	60, // 29: kith.v1.Content.album:type_name -> kith.v1.Album
+	68, // 30: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	61, // 31: kith.v1.Content.post:type_name -> kith.v1.Post
+	62, // 32: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	53, // 33: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	50, // 34: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
+	52, // 35: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
+	49, // 36: kith.v1.Content.call:type_name -> kith.v1.CallRecord
 	1,  // 37: kith.v1.CallRecord.outcome:type_name -> kith.v1.CallRecord.Outcome
-	55, // 38: kith.v1.Invoice.photo:type_name -> kith.v1.Image
-	49, // 39: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
-	53, // 40: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	64, // 41: kith.v1.Text.preview:type_name -> kith.v1.Link
-	54, // 42: kith.v1.Image.media:type_name -> kith.v1.Media
-	53, // 43: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
-	54, // 44: kith.v1.Voice.media:type_name -> kith.v1.Media
-	53, // 45: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
-	54, // 46: kith.v1.Video.media:type_name -> kith.v1.Media
-	55, // 47: kith.v1.Video.poster:type_name -> kith.v1.Image
-	53, // 48: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
-	81, // 49: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	53, // 50: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
-	52, // 51: kith.v1.Post.text:type_name -> kith.v1.Text
-	81, // 52: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	64, // 53: kith.v1.Post.link:type_name -> kith.v1.Link
-	54, // 54: kith.v1.File.media:type_name -> kith.v1.Media
-	53, // 55: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
-	62, // 56: kith.v1.File.audio:type_name -> kith.v1.AudioTags
-	54, // 57: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	54, // 58: kith.v1.Link.media:type_name -> kith.v1.Media
-	46, // 59: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	70, // 60: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	69, // 61: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	72, // 62: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	82, // 63: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	71, // 64: kith.v1.MessageSent.imported:type_name -> kith.v1.Imported
+	57, // 38: kith.v1.Invoice.photo:type_name -> kith.v1.Image
+	51, // 39: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
+	55, // 40: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	66, // 41: kith.v1.Text.preview:type_name -> kith.v1.Link
+	56, // 42: kith.v1.Image.media:type_name -> kith.v1.Media
+	55, // 43: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	56, // 44: kith.v1.Voice.media:type_name -> kith.v1.Media
+	55, // 45: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	56, // 46: kith.v1.Video.media:type_name -> kith.v1.Media
+	57, // 47: kith.v1.Video.poster:type_name -> kith.v1.Image
+	55, // 48: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	83, // 49: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	55, // 50: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	54, // 51: kith.v1.Post.text:type_name -> kith.v1.Text
+	83, // 52: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	66, // 53: kith.v1.Post.link:type_name -> kith.v1.Link
+	56, // 54: kith.v1.File.media:type_name -> kith.v1.Media
+	55, // 55: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	64, // 56: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	56, // 57: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	56, // 58: kith.v1.Link.media:type_name -> kith.v1.Media
+	48, // 59: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	72, // 60: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	71, // 61: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	74, // 62: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	84, // 63: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	73, // 64: kith.v1.MessageSent.imported:type_name -> kith.v1.Imported
 	2,  // 65: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	74, // 66: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	70, // 67: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	46, // 68: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
-	55, // 69: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	57, // 70: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	76, // 66: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	72, // 67: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	48, // 68: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
+	57, // 69: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	59, // 70: kith.v1.Album.Item.video:type_name -> kith.v1.Video
 	5,  // 71: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	28, // 72: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	30, // 73: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	34, // 74: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	36, // 75: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	38, // 76: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	40, // 77: kith.v1.Messages.EraseUnreadable:input_type -> kith.v1.EraseUnreadableRequest
-	42, // 78: kith.v1.Messages.PurgePage:input_type -> kith.v1.PurgePageRequest
+	30, // 72: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	32, // 73: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	36, // 74: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	38, // 75: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	40, // 76: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	42, // 77: kith.v1.Messages.EraseUnreadable:input_type -> kith.v1.EraseUnreadableRequest
+	44, // 78: kith.v1.Messages.PurgePage:input_type -> kith.v1.PurgePageRequest
 	11, // 79: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
 	13, // 80: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
 	16, // 81: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	18, // 82: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	20, // 83: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	22, // 84: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	24, // 85: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	26, // 86: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	32, // 87: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	44, // 88: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	3,  // 89: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
-	9,  // 90: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	29, // 91: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	31, // 92: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	35, // 93: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	37, // 94: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	39, // 95: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	41, // 96: kith.v1.Messages.EraseUnreadable:output_type -> kith.v1.EraseUnreadableResponse
-	43, // 97: kith.v1.Messages.PurgePage:output_type -> kith.v1.PurgePageResponse
-	12, // 98: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	14, // 99: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	17, // 100: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	19, // 101: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	21, // 102: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	23, // 103: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	25, // 104: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	27, // 105: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	33, // 106: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	45, // 107: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	4,  // 108: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
-	90, // [90:109] is the sub-list for method output_type
-	71, // [71:90] is the sub-list for method input_type
+	18, // 82: kith.v1.Messages.SharedHead:input_type -> kith.v1.SharedHeadRequest
+	20, // 83: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	22, // 84: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	24, // 85: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	26, // 86: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	28, // 87: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	34, // 88: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	46, // 89: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	3,  // 90: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
+	9,  // 91: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	31, // 92: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	33, // 93: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	37, // 94: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	39, // 95: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	41, // 96: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	43, // 97: kith.v1.Messages.EraseUnreadable:output_type -> kith.v1.EraseUnreadableResponse
+	45, // 98: kith.v1.Messages.PurgePage:output_type -> kith.v1.PurgePageResponse
+	12, // 99: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	14, // 100: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	17, // 101: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	19, // 102: kith.v1.Messages.SharedHead:output_type -> kith.v1.SharedHeadResponse
+	21, // 103: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	23, // 104: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	25, // 105: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	27, // 106: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	29, // 107: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	35, // 108: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	47, // 109: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	4,  // 110: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
+	91, // [91:111] is the sub-list for method output_type
+	71, // [71:91] is the sub-list for method input_type
 	71, // [71:71] is the sub-list for extension type_name
 	71, // [71:71] is the sub-list for extension extendee
 	0,  // [0:71] is the sub-list for field type_name
@@ -6383,13 +6547,13 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[41].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[43].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[43].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[45].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -6409,7 +6573,7 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 		(*Content_PaymentReceipt)(nil),
 		(*Content_Call)(nil),
 	}
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[78].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[80].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -6419,7 +6583,7 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_messages_messages_proto_rawDesc), len(file_actors_feature_messaging_messages_messages_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   79,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

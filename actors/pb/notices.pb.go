@@ -253,6 +253,7 @@ type MarkActivitySeenRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -306,6 +307,13 @@ func (x *MarkActivitySeenRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MarkActivitySeenRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type MarkActivitySeenResponse struct {
@@ -1257,12 +1265,13 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	".actors/feature/community/notices/notices.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x11\n" +
 	"\x0fActivityRequest\"A\n" +
 	"\x10ActivityResponse\x12-\n" +
-	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PostNoticeR\anotices\"s\n" +
+	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PostNoticeR\anotices\"\x95\x01\n" +
 	"\x17MarkActivitySeenRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1a\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x03R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x1a\n" +
 	"\x18MarkActivitySeenResponse\"\x89\x02\n" +
 	"\x13NotifyOfPostRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +

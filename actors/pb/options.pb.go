@@ -380,6 +380,62 @@ func (TextField_Use) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2, 0}
 }
 
+// IfLost is what happens to the command if a restore has lost a message since the request's `epoch`, so that its
+// seq may now belong to another message.
+type SeqField_IfLost int32
+
+const (
+	SeqField_IF_LOST_UNSPECIFIED SeqField_IfLost = 0
+	SeqField_REJECT              SeqField_IfLost = 1 // The command fails with `message_lost`.
+	SeqField_OMIT                SeqField_IfLost = 2 // The command runs without the field, or without that item of a list.
+	// The field is a position, such as a read marker. It is lowered to the last seq that the restore kept. If the
+	// method runs on a conversation, the position is in that conversation.
+	SeqField_LOWER SeqField_IfLost = 3
+)
+
+// Enum value maps for SeqField_IfLost.
+var (
+	SeqField_IfLost_name = map[int32]string{
+		0: "IF_LOST_UNSPECIFIED",
+		1: "REJECT",
+		2: "OMIT",
+		3: "LOWER",
+	}
+	SeqField_IfLost_value = map[string]int32{
+		"IF_LOST_UNSPECIFIED": 0,
+		"REJECT":              1,
+		"OMIT":                2,
+		"LOWER":               3,
+	}
+)
+
+func (x SeqField_IfLost) Enum() *SeqField_IfLost {
+	p := new(SeqField_IfLost)
+	*p = x
+	return p
+}
+
+func (x SeqField_IfLost) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SeqField_IfLost) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
+}
+
+func (SeqField_IfLost) Type() protoreflect.EnumType {
+	return &file_actors_pb_options_proto_enumTypes[6]
+}
+
+func (x SeqField_IfLost) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SeqField_IfLost.Descriptor instead.
+func (SeqField_IfLost) EnumDescriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{3, 0}
+}
+
 // Part is a component of a row's key. Keys sort by their parts, from left to right.
 type Table_Part int32
 
@@ -438,11 +494,11 @@ func (x Table_Part) String() string {
 }
 
 func (Table_Part) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[7].Descriptor()
 }
 
 func (Table_Part) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[6]
+	return &file_actors_pb_options_proto_enumTypes[7]
 }
 
 func (x Table_Part) Number() protoreflect.EnumNumber {
@@ -451,7 +507,7 @@ func (x Table_Part) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Table_Part.Descriptor instead.
 func (Table_Part) EnumDescriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{3, 0}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{4, 0}
 }
 
 // Retention determines when a row is deleted at the latest. Its feature may delete it earlier.
@@ -493,11 +549,11 @@ func (x Table_Retention) String() string {
 }
 
 func (Table_Retention) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[7].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[8].Descriptor()
 }
 
 func (Table_Retention) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[7]
+	return &file_actors_pb_options_proto_enumTypes[8]
 }
 
 func (x Table_Retention) Number() protoreflect.EnumNumber {
@@ -506,7 +562,7 @@ func (x Table_Retention) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Table_Retention.Descriptor instead.
 func (Table_Retention) EnumDescriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{3, 1}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{4, 1}
 }
 
 // Op describes where and how a method runs.
@@ -529,6 +585,9 @@ type Op struct {
 	// The method is allowed even when the disk is nearly full. Set it if the method frees space, writes
 	// almost nothing, or protects a user, since data remains readable on a full disk.
 	Frees bool `protobuf:"varint,6,opt,name=frees,proto3" json:"frees,omitempty"`
+	// The command takes away access or data, such as a sign-out, ban, block or deletion. A restore to an earlier time
+	// repeats it.
+	Revokes bool `protobuf:"varint,28,opt,name=revokes,proto3" json:"revokes,omitempty"`
 	// The minimum interval, in milliseconds, between a caller's calls to one entity. Calls that arrive
 	// sooner succeed but have no effect. A call that ends a state (see `ends`) is exempt.
 	PaceMs uint32 `protobuf:"varint,7,opt,name=pace_ms,json=paceMs,proto3" json:"pace_ms,omitempty"`
@@ -663,6 +722,13 @@ func (x *Op) GetInternal() bool {
 func (x *Op) GetFrees() bool {
 	if x != nil {
 		return x.Frees
+	}
+	return false
+}
+
+func (x *Op) GetRevokes() bool {
+	if x != nil {
+		return x.Revokes
 	}
 	return false
 }
@@ -928,6 +994,43 @@ func (*TextField) Descriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2}
 }
 
+// SeqField describes a field of a command's request that names messages by seq.
+type SeqField struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeqField) Reset() {
+	*x = SeqField{}
+	mi := &file_actors_pb_options_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeqField) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeqField) ProtoMessage() {}
+
+func (x *SeqField) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_options_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeqField.ProtoReflect.Descriptor instead.
+func (*SeqField) Descriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{3}
+}
+
 // Table describes the rows of a table: their keys, whose data they contain and how long they
 // are kept. The server does not start if a table lacks this description.
 type Table struct {
@@ -960,7 +1063,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_actors_pb_options_proto_msgTypes[3]
+	mi := &file_actors_pb_options_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +1075,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_options_proto_msgTypes[3]
+	mi := &file_actors_pb_options_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,7 +1088,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{3}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Table) GetNumber() uint32 {
@@ -1094,7 +1197,7 @@ type Label struct {
 
 func (x *Label) Reset() {
 	*x = Label{}
-	mi := &file_actors_pb_options_proto_msgTypes[4]
+	mi := &file_actors_pb_options_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1209,7 @@ func (x *Label) String() string {
 func (*Label) ProtoMessage() {}
 
 func (x *Label) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_options_proto_msgTypes[4]
+	mi := &file_actors_pb_options_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1222,7 @@ func (x *Label) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Label.ProtoReflect.Descriptor instead.
 func (*Label) Descriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{4}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Label) GetText() string {
@@ -1224,6 +1327,14 @@ var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 		Filename:      "actors/pb/options.proto",
 	},
 	{
+		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
+		ExtensionType: (*SeqField_IfLost)(nil),
+		Field:         50008,
+		Name:          "kith.v1.if_lost",
+		Tag:           "varint,50008,opt,name=if_lost,enum=kith.v1.SeqField_IfLost",
+		Filename:      "actors/pb/options.proto",
+	},
+	{
 		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
 		ExtensionType: (*bool)(nil),
 		Field:         50005,
@@ -1281,6 +1392,12 @@ var (
 	//
 	// optional kith.v1.TextField.Use user_text = 50007;
 	E_UserText = &file_actors_pb_options_proto_extTypes[8]
+	// Required on every field of a public command that names a message. The field is a seq, or a message with a
+	// `seq`, or a list of either. The seq belongs to the nearest `conversation_id`. The request also needs a string
+	// field `epoch`.
+	//
+	// optional kith.v1.SeqField.IfLost if_lost = 50008;
+	E_IfLost = &file_actors_pb_options_proto_extTypes[9]
 )
 
 // Extension fields to descriptorpb.EnumValueOptions.
@@ -1289,21 +1406,22 @@ var (
 	// do not keep seeing the old state.
 	//
 	// optional bool ends = 50005;
-	E_Ends = &file_actors_pb_options_proto_extTypes[9]
+	E_Ends = &file_actors_pb_options_proto_extTypes[10]
 )
 
 var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xdc\a\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf6\a\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
 	"\acreates\x18\x03 \x01(\bR\acreates\x12\x12\n" +
 	"\x04pair\x18\x04 \x01(\tR\x04pair\x12\x1a\n" +
 	"\binternal\x18\x05 \x01(\bR\binternal\x12\x14\n" +
-	"\x05frees\x18\x06 \x01(\bR\x05frees\x12\x17\n" +
+	"\x05frees\x18\x06 \x01(\bR\x05frees\x12\x18\n" +
+	"\arevokes\x18\x1c \x01(\bR\arevokes\x12\x17\n" +
 	"\apace_ms\x18\a \x01(\rR\x06paceMs\x12\x14\n" +
 	"\x05since\x18\b \x01(\rR\x05since\x12\x16\n" +
 	"\x06urgent\x18\t \x01(\bR\x06urgent\x12\x16\n" +
@@ -1359,7 +1477,14 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"STRUCTURED\x10\x04\x12\x0e\n" +
 	"\n" +
 	"MODERATION\x10\x05\x12\t\n" +
-	"\x05EMOJI\x10\x06\"\xf4\x04\n" +
+	"\x05EMOJI\x10\x06\"N\n" +
+	"\bSeqField\"B\n" +
+	"\x06IfLost\x12\x17\n" +
+	"\x13IF_LOST_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06REJECT\x10\x01\x12\b\n" +
+	"\x04OMIT\x10\x02\x12\t\n" +
+	"\x05LOWER\x10\x03\"\xf4\x04\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12%\n" +
 	"\x03key\x18\t \x03(\x0e2\x13.kith.v1.Table.PartR\x03key\x12\x14\n" +
@@ -1433,7 +1558,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x06joined\x12\x1d.google.protobuf.FieldOptions\x18Ԇ\x03 \x01(\tR\x06joined:5\n" +
 	"\x05wrote\x12\x1d.google.protobuf.FieldOptions\x18Ն\x03 \x03(\tR\x05wrote:;\n" +
 	"\bwithheld\x12\x1d.google.protobuf.FieldOptions\x18ֆ\x03 \x01(\bR\bwithheld:T\n" +
-	"\tuser_text\x12\x1d.google.protobuf.FieldOptions\x18׆\x03 \x01(\x0e2\x16.kith.v1.TextField.UseR\buserText:7\n" +
+	"\tuser_text\x12\x1d.google.protobuf.FieldOptions\x18׆\x03 \x01(\x0e2\x16.kith.v1.TextField.UseR\buserText:R\n" +
+	"\aif_lost\x12\x1d.google.protobuf.FieldOptions\x18؆\x03 \x01(\x0e2\x18.kith.v1.SeqField.IfLostR\x06ifLost:7\n" +
 	"\x04ends\x12!.google.protobuf.EnumValueOptions\x18Ն\x03 \x01(\bR\x04endsB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1448,8 +1574,8 @@ func file_actors_pb_options_proto_rawDescGZIP() []byte {
 	return file_actors_pb_options_proto_rawDescData
 }
 
-var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_actors_pb_options_proto_goTypes = []any{
 	(Kind)(0),                             // 0: kith.v1.Kind
 	(Class)(0),                            // 1: kith.v1.Class
@@ -1457,18 +1583,20 @@ var file_actors_pb_options_proto_goTypes = []any{
 	(Op_Limited)(0),                       // 3: kith.v1.Op.Limited
 	(Op_Scope)(0),                         // 4: kith.v1.Op.Scope
 	(TextField_Use)(0),                    // 5: kith.v1.TextField.Use
-	(Table_Part)(0),                       // 6: kith.v1.Table.Part
-	(Table_Retention)(0),                  // 7: kith.v1.Table.Retention
-	(*Op)(nil),                            // 8: kith.v1.Op
-	(*EventType)(nil),                     // 9: kith.v1.EventType
-	(*TextField)(nil),                     // 10: kith.v1.TextField
-	(*Table)(nil),                         // 11: kith.v1.Table
-	(*Label)(nil),                         // 12: kith.v1.Label
-	(*descriptorpb.FileOptions)(nil),      // 13: google.protobuf.FileOptions
-	(*descriptorpb.MethodOptions)(nil),    // 14: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 15: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 16: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 17: google.protobuf.EnumValueOptions
+	(SeqField_IfLost)(0),                  // 6: kith.v1.SeqField.IfLost
+	(Table_Part)(0),                       // 7: kith.v1.Table.Part
+	(Table_Retention)(0),                  // 8: kith.v1.Table.Retention
+	(*Op)(nil),                            // 9: kith.v1.Op
+	(*EventType)(nil),                     // 10: kith.v1.EventType
+	(*TextField)(nil),                     // 11: kith.v1.TextField
+	(*SeqField)(nil),                      // 12: kith.v1.SeqField
+	(*Table)(nil),                         // 13: kith.v1.Table
+	(*Label)(nil),                         // 14: kith.v1.Label
+	(*descriptorpb.FileOptions)(nil),      // 15: google.protobuf.FileOptions
+	(*descriptorpb.MethodOptions)(nil),    // 16: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 17: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 18: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 19: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
@@ -1476,28 +1604,30 @@ var file_actors_pb_options_proto_depIdxs = []int32{
 	4,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
 	3,  // 3: kith.v1.Op.limited:type_name -> kith.v1.Op.Limited
 	1,  // 4: kith.v1.EventType.class:type_name -> kith.v1.Class
-	6,  // 5: kith.v1.Table.key:type_name -> kith.v1.Table.Part
-	7,  // 6: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
+	7,  // 5: kith.v1.Table.key:type_name -> kith.v1.Table.Part
+	8,  // 6: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
 	2,  // 7: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	13, // 8: kith.v1.hot:extendee -> google.protobuf.FileOptions
-	13, // 9: kith.v1.label:extendee -> google.protobuf.FileOptions
-	14, // 10: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	15, // 11: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	15, // 12: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	16, // 13: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	16, // 14: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	16, // 15: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	16, // 16: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
-	17, // 17: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	12, // 18: kith.v1.label:type_name -> kith.v1.Label
-	8,  // 19: kith.v1.op:type_name -> kith.v1.Op
-	9,  // 20: kith.v1.event:type_name -> kith.v1.EventType
-	11, // 21: kith.v1.table:type_name -> kith.v1.Table
-	5,  // 22: kith.v1.user_text:type_name -> kith.v1.TextField.Use
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	18, // [18:23] is the sub-list for extension type_name
-	8,  // [8:18] is the sub-list for extension extendee
+	15, // 8: kith.v1.hot:extendee -> google.protobuf.FileOptions
+	15, // 9: kith.v1.label:extendee -> google.protobuf.FileOptions
+	16, // 10: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	17, // 11: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	17, // 12: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	18, // 13: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	18, // 14: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	18, // 15: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	18, // 16: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
+	18, // 17: kith.v1.if_lost:extendee -> google.protobuf.FieldOptions
+	19, // 18: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	14, // 19: kith.v1.label:type_name -> kith.v1.Label
+	9,  // 20: kith.v1.op:type_name -> kith.v1.Op
+	10, // 21: kith.v1.event:type_name -> kith.v1.EventType
+	13, // 22: kith.v1.table:type_name -> kith.v1.Table
+	5,  // 23: kith.v1.user_text:type_name -> kith.v1.TextField.Use
+	6,  // 24: kith.v1.if_lost:type_name -> kith.v1.SeqField.IfLost
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	19, // [19:25] is the sub-list for extension type_name
+	8,  // [8:19] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
 }
 
@@ -1511,9 +1641,9 @@ func file_actors_pb_options_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   5,
-			NumExtensions: 10,
+			NumEnums:      9,
+			NumMessages:   6,
+			NumExtensions: 11,
 			NumServices:   0,
 		},
 		GoTypes:           file_actors_pb_options_proto_goTypes,

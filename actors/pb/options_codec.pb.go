@@ -21,6 +21,12 @@ func (m *TextField) MarshalToSizedBufferVT(b []byte) (int, error) { return Proto
 func (m *TextField) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *TextField) CloneVT() *TextField                          { return ProtoClone(m).(*TextField) }
 
+func (m *SeqField) SizeVT() int                                  { return ProtoSize(m) }
+func (m *SeqField) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *SeqField) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *SeqField) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *SeqField) CloneVT() *SeqField                           { return ProtoClone(m).(*SeqField) }
+
 func (m *Table) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Table) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *Table) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

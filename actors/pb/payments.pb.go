@@ -758,7 +758,8 @@ type BeginPaymentRequest struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The details that the invoice needs. Only the seller receives them. Card numbers are rejected.
 	OrderInfo     *OrderInfo `protobuf:"bytes,3,opt,name=order_info,json=orderInfo,proto3" json:"order_info,omitempty"`
-	Save          bool       `protobuf:"varint,4,opt,name=save,proto3" json:"save,omitempty"` // Save the details for later orders, and let the provider offer to save the card.
+	Save          bool       `protobuf:"varint,4,opt,name=save,proto3" json:"save,omitempty"`    // Save the details for later orders, and let the provider offer to save the card.
+	Epoch         string     `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -819,6 +820,13 @@ func (x *BeginPaymentRequest) GetSave() bool {
 		return x.Save
 	}
 	return false
+}
+
+func (x *BeginPaymentRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type BeginPaymentResponse struct {
@@ -3693,13 +3701,14 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\n" +
 	"saved_info\x18\x03 \x01(\v2\x12.kith.v1.OrderInfoR\tsavedInfo\x12-\n" +
 	"\n" +
-	"last_order\x18\x04 \x01(\v2\x0e.kith.v1.OrderR\tlastOrder\"\x9d\x01\n" +
+	"last_order\x18\x04 \x01(\v2\x0e.kith.v1.OrderR\tlastOrder\"\xbf\x01\n" +
 	"\x13BeginPaymentRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x127\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x127\n" +
 	"\n" +
 	"order_info\x18\x03 \x01(\v2\x12.kith.v1.OrderInfoB\x04\xb8\xb5\x18\x03R\torderInfo\x12\x12\n" +
-	"\x04save\x18\x04 \x01(\bR\x04save\"<\n" +
+	"\x04save\x18\x04 \x01(\bR\x04save\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"<\n" +
 	"\x14BeginPaymentResponse\x12$\n" +
 	"\x05order\x18\x01 \x01(\v2\x0e.kith.v1.OrderR\x05order\"a\n" +
 	"\x16PaymentCheckoutRequest\x12\x19\n" +

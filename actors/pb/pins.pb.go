@@ -27,6 +27,7 @@ type PinRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The seq of the message to pin.
 	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -82,6 +83,13 @@ func (x *PinRequest) GetSeq() uint64 {
 	return 0
 }
 
+func (x *PinRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type PinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the Pinned event, or 0 if the message was already pinned.
@@ -132,6 +140,7 @@ type UnpinRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The seq of the message to unpin. Zero unpins all messages.
 	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -185,6 +194,13 @@ func (x *UnpinRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *UnpinRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type UnpinResponse struct {
@@ -552,20 +568,22 @@ var File_actors_feature_messaging_pins_pins_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messaging_pins_pins_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/messaging/pins/pins.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"f\n" +
+	"(actors/feature/messaging/pins/pins.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x88\x01\n" +
 	"\n" +
 	"PinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1f\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x1f\n" +
 	"\vPinResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"h\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x8a\x01\n" +
 	"\fUnpinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"!\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"!\n" +
 	"\rUnpinResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"R\n" +
 	"\x0fListPinsRequest\x12'\n" +

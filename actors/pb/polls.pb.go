@@ -39,6 +39,7 @@ type CreatePollRequest struct {
 	Silent            bool         `protobuf:"varint,12,opt,name=silent,proto3" json:"silent,omitempty"`                                                  // As in SendRequest.
 	Markup            *ReplyMarkup `protobuf:"bytes,13,opt,name=markup,proto3" json:"markup,omitempty"`                                                   // As in SendRequest.
 	LastSeenSeq       uint64       `protobuf:"varint,20,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`                   // As in SendRequest.
+	Epoch             string       `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                                                    // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -171,6 +172,13 @@ func (x *CreatePollRequest) GetLastSeenSeq() uint64 {
 	return 0
 }
 
+func (x *CreatePollRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 // PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
 // vote, and to everyone after the poll closes.
 type PollQuiz struct {
@@ -285,6 +293,7 @@ type PollVoteRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                // Seq of the poll's message.
 	Options        []uint32               `protobuf:"varint,4,rep,packed,name=options,proto3" json:"options,omitempty"` // The 1-based numbers of the selected options.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`           // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -347,6 +356,13 @@ func (x *PollVoteRequest) GetOptions() []uint32 {
 	return nil
 }
 
+func (x *PollVoteRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 // PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged.
 type PollVoteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -398,6 +414,7 @@ type ClosePollRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Seq of the poll's message.
 	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +468,13 @@ func (x *ClosePollRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *ClosePollRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ClosePollResponse struct {
@@ -1304,7 +1328,7 @@ var File_actors_feature_messaging_polls_polls_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messaging_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/messaging/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x8a\x04\n" +
+	"*actors/feature/messaging/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xb2\x04\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1317,30 +1341,33 @@ const file_actors_feature_messaging_polls_polls_proto_rawDesc = "" +
 	"\aseconds\x18\b \x01(\rR\aseconds\x12*\n" +
 	"\areaders\x18\t \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
 	"\x13auto_delete_seconds\x18\n" +
-	" \x01(\rR\x11autoDeleteSeconds\x12$\n" +
-	"\x05reply\x18\v \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x16\n" +
+	" \x01(\rR\x11autoDeleteSeconds\x12*\n" +
+	"\x05reply\x18\v \x01(\v2\x0e.kith.v1.ReplyB\x04\xc0\xb5\x18\x02R\x05reply\x12\x16\n" +
 	"\x06silent\x18\f \x01(\bR\x06silent\x122\n" +
-	"\x06markup\x18\r \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\"\n" +
-	"\rlast_seen_seq\x18\x14 \x01(\x04R\vlastSeenSeq\"J\n" +
+	"\x06markup\x18\r \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12(\n" +
+	"\rlast_seen_seq\x18\x14 \x01(\x04B\x04\xc0\xb5\x18\x03R\vlastSeenSeq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"J\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12&\n" +
 	"\vexplanation\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\vexplanation\"6\n" +
 	"\x12CreatePollResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\x85\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\xa7\x01\n" +
 	"\x0fPollVoteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
-	"\aoptions\x18\x04 \x03(\rR\aoptions\"$\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x18\n" +
+	"\aoptions\x18\x04 \x03(\rR\aoptions\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"$\n" +
 	"\x10PollVoteResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"l\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x8e\x01\n" +
 	"\x10ClosePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"%\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"%\n" +
 	"\x11ClosePollResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"&\n" +
 	"\x12PollTimeOutRequest\x12\x10\n" +

@@ -414,6 +414,7 @@ type ChangePostRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // The new audience. Narrowing it also deletes forwarded copies of a page's post.
 	CommentsClosed *bool                  `protobuf:"varint,5,opt,name=comments_closed,json=commentsClosed,proto3,oneof" json:"comments_closed,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -483,6 +484,13 @@ func (x *ChangePostRequest) GetCommentsClosed() bool {
 	return false
 }
 
+func (x *ChangePostRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type ChangePostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -523,6 +531,7 @@ type ViewPostsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Up to 20 post seqs. Posts that the caller cannot read are ignored.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`     // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -569,6 +578,13 @@ func (x *ViewPostsRequest) GetSeqs() []uint64 {
 		return x.Seqs
 	}
 	return nil
+}
+
+func (x *ViewPostsRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ViewPostsResponse struct {
@@ -1349,19 +1365,21 @@ const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\fAudienceItem\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x17\n" +
 	"\aat_most\x18\x02 \x01(\rR\x06atMost\x12\x15\n" +
-	"\x06on_web\x18\x03 \x01(\bR\x05onWeb\"\xdb\x01\n" +
+	"\x06on_web\x18\x03 \x01(\bR\x05onWeb\"\xfd\x01\n" +
 	"\x11ChangePostRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12*\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12*\n" +
 	"\areaders\x18\x04 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12,\n" +
-	"\x0fcomments_closed\x18\x05 \x01(\bH\x00R\x0ecommentsClosed\x88\x01\x01B\x12\n" +
+	"\x0fcomments_closed\x18\x05 \x01(\bH\x00R\x0ecommentsClosed\x88\x01\x01\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epochB\x12\n" +
 	"\x10_comments_closed\"\x14\n" +
-	"\x12ChangePostResponse\"O\n" +
+	"\x12ChangePostResponse\"q\n" +
 	"\x10ViewPostsRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x13\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x18\n" +
+	"\x04seqs\x18\x02 \x03(\x04B\x04\xc0\xb5\x18\x02R\x04seqs\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x13\n" +
 	"\x11ViewPostsResponse\"\x13\n" +
 	"\x11PostViewerRequest\"(\n" +
 	"\x12PostViewerResponse\x12\x12\n" +
@@ -1413,7 +1431,7 @@ const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\aMayRead\x12\x1b.kith.v1.MayReadPostRequest\x1a\x1c.kith.v1.MayReadPostResponse\"\x15\x8a\xb5\x18\x0e\b\x01\x12\x06author(\x01@\x01\x90\x02\x01\x12`\n" +
 	"\x0eAuthorAudience\x12\x1e.kith.v1.AuthorAudienceRequest\x1a\x1f.kith.v1.AuthorAudienceResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\tFollowing\x12\x19.kith.v1.FollowingRequest\x1a\x1a.kith.v1.FollowingResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x90\x02\x01\x12P\n" +
-	"\tFitAlbums\x12\x19.kith.v1.FitAlbumsRequest\x1a\x1a.kith.v1.FitAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
+	"\tFitAlbums\x12\x19.kith.v1.FitAlbumsRequest\x1a\x1a.kith.v1.FitAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12P\n" +
 	"\tUntagPage\x12\x19.kith.v1.UntagPageRequest\x1a\x1a.kith.v1.UntagPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

@@ -117,6 +117,7 @@ type SetPreviewRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`        // The seq of the message.
 	Preview        *Link                  `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"` // The result of Fetch. Omit it to remove the preview.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`   // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -177,6 +178,13 @@ func (x *SetPreviewRequest) GetPreview() *Link {
 		return x.Preview
 	}
 	return nil
+}
+
+func (x *SetPreviewRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SetPreviewResponse struct {
@@ -452,13 +460,14 @@ const file_actors_feature_messaging_previews_previews_proto_rawDesc = "" +
 	"\x13FetchPreviewRequest\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\"?\n" +
 	"\x14FetchPreviewResponse\x12'\n" +
-	"\apreview\x18\x01 \x01(\v2\r.kith.v1.LinkR\apreview\"\x9c\x01\n" +
+	"\apreview\x18\x01 \x01(\v2\r.kith.v1.LinkR\apreview\"\xbe\x01\n" +
 	"\x11SetPreviewRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12-\n" +
-	"\apreview\x18\x04 \x01(\v2\r.kith.v1.LinkB\x04\xb8\xb5\x18\x02R\apreview\"&\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12-\n" +
+	"\apreview\x18\x04 \x01(\v2\r.kith.v1.LinkB\x04\xb8\xb5\x18\x02R\apreview\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"&\n" +
 	"\x12SetPreviewResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x18\n" +
 	"\x16PreviewSettingsRequest\"Q\n" +

@@ -28,8 +28,9 @@ type ReactRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`    // The seq of the message. Required.
-	Emoji          []string               `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"` // The caller's complete set of reactions. An empty list removes them all.
+	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`      // The seq of the message. Required.
+	Emoji          []string               `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"`   // The caller's complete set of reactions. An empty list removes them all.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -90,6 +91,13 @@ func (x *ReactRequest) GetEmoji() []string {
 		return x.Emoji
 	}
 	return nil
+}
+
+func (x *ReactRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ReactResponse struct {
@@ -823,13 +831,14 @@ var File_actors_feature_messaging_reactions_reactions_proto protoreflect.FileDes
 
 const file_actors_feature_messaging_reactions_reactions_proto_rawDesc = "" +
 	"\n" +
-	"2actors/feature/messaging/reactions/reactions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x84\x01\n" +
+	"2actors/feature/messaging/reactions/reactions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xa6\x01\n" +
 	"\fReactRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1a\n" +
-	"\x05emoji\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x06R\x05emoji\"!\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05emoji\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x06R\x05emoji\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"!\n" +
 	"\rReactResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"S\n" +
 	"\x14ListReactionsRequest\x12'\n" +

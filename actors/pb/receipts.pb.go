@@ -28,6 +28,7 @@ type MarkReadRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -81,6 +82,13 @@ func (x *MarkReadRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MarkReadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // MarkReadResponse contains the caller's read position and the remaining numbers of unread messages and
@@ -152,6 +160,7 @@ type MarkDeliveredRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -205,6 +214,13 @@ func (x *MarkDeliveredRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MarkDeliveredRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type MarkDeliveredResponse struct {
@@ -1850,21 +1866,23 @@ var File_actors_feature_messaging_receipts_receipts_proto protoreflect.FileDescr
 
 const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\n" +
-	"0actors/feature/messaging/receipts/receipts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"k\n" +
+	"0actors/feature/messaging/receipts/receipts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x8d\x01\n" +
 	"\x0fMarkReadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"X\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x03R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"X\n" +
 	"\x10MarkReadResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
-	"\bmentions\x18\x03 \x01(\rR\bmentions\"p\n" +
+	"\bmentions\x18\x03 \x01(\rR\bmentions\"\x92\x01\n" +
 	"\x14MarkDeliveredRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\")\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x03R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\")\n" +
 	"\x15MarkDeliveredResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"K\n" +
 	"\x0eReadersRequest\x12'\n" +
@@ -1991,7 +2009,7 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\bMarkRead\x12\x18.kith.v1.MarkReadRequest\x1a\x19.kith.v1.MarkReadResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xc0\x01\x01\x12n\n" +
 	"\rMarkDelivered\x12\x1d.kith.v1.MarkDeliveredRequest\x1a\x1e.kith.v1.MarkDeliveredResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xc0\x01\x01\x12Z\n" +
 	"\aReaders\x12\x17.kith.v1.ReadersRequest\x1a\x18.kith.v1.ReadersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12f\n" +
-	"\vReadThrough\x12\x1b.kith.v1.ReadThroughRequest\x1a\x1c.kith.v1.ReadThroughResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12T\n" +
+	"\vReadThrough\x12\x1b.kith.v1.ReadThroughRequest\x1a\x1c.kith.v1.ReadThroughResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x02\x90\x02\x01\x12T\n" +
 	"\n" +
 	"SetSharing\x12\x1a.kith.v1.SetSharingRequest\x1a\x1b.kith.v1.SetSharingResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12I\n" +
 	"\aSharing\x12\x17.kith.v1.SharingRequest\x1a\x18.kith.v1.SharingResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12N\n" +

@@ -1100,7 +1100,7 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"\x13PRODUCT_UNSPECIFIED\x10\x00\x12\x06\n" +
 	"\x02AD\x10\x01\x12\x10\n" +
 	"\fSUBSCRIPTION\x10\x02\x12\f\n" +
-	"\bPURCHASE\x10\x03:E\x9a\xb5\x18A\b\xca\b\x1a/to return money for which nothing was delivered0\x03@\x01J\x01\bR\x02idX\x01\"\x99\x02\n" +
+	"\bPURCHASE\x10\x03:E\x9a\xb5\x18A\b\xca\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x01\bR\x02idX\x01\"\x99\x02\n" +
 	"\x0eBillingAccount\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12&\n" +
 	"\x03key\x18\x02 \x01(\v2\x14.kith.v1.ProviderKeyR\x03key\x12\x1d\n" +
@@ -1108,14 +1108,14 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"sealed_key\x18\x03 \x01(\fR\tsealedKey\x12\x1b\n" +
 	"\tsells_ads\x18\x04 \x01(\bR\bsellsAds\x12#\n" +
 	"\rreconciled_at\x18\x05 \x01(\x03R\freconciledAt\x12\x1b\n" +
-	"\tserved_at\x18\x06 \x01(\x03R\bservedAt:I\x9a\xb5\x18E\b\xcb\b\x1a/to return money for which nothing was delivered0\x03@\x01J\x01\aR\x06tenantX\x012\xee\x04\n" +
+	"\tserved_at\x18\x06 \x01(\x03R\bservedAt:I\x9a\xb5\x18E\b\xcb\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x01\aR\x06tenantX\x012\xee\x04\n" +
 	"\aRefunds\x12X\n" +
-	"\x05Queue\x12\x1b.kith.v1.QueueRefundRequest\x1a\x1c.kith.v1.QueueRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x01\x12[\n" +
-	"\x06Record\x12\x1c.kith.v1.RecordRefundRequest\x1a\x1d.kith.v1.RecordRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x01\x12X\n" +
-	"\x04List\x12\x1b.kith.v1.ListRefundsRequest\x1a\x1c.kith.v1.ListRefundsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x01\x90\x02\x01\x12l\n" +
-	"\vSaveAccount\x12\".kith.v1.SaveBillingAccountRequest\x1a#.kith.v1.SaveBillingAccountResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x01\x12r\n" +
-	"\rDeleteAccount\x12$.kith.v1.DeleteBillingAccountRequest\x1a%.kith.v1.DeleteBillingAccountResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x01\x12p\n" +
-	"\fListAccounts\x12#.kith.v1.ListBillingAccountsRequest\x1a$.kith.v1.ListBillingAccountsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05Queue\x12\x1b.kith.v1.QueueRefundRequest\x1a\x1c.kith.v1.QueueRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12[\n" +
+	"\x06Record\x12\x1c.kith.v1.RecordRefundRequest\x1a\x1d.kith.v1.RecordRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12X\n" +
+	"\x04List\x12\x1b.kith.v1.ListRefundsRequest\x1a\x1c.kith.v1.ListRefundsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x02\x90\x02\x01\x12l\n" +
+	"\vSaveAccount\x12\".kith.v1.SaveBillingAccountRequest\x1a#.kith.v1.SaveBillingAccountResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12r\n" +
+	"\rDeleteAccount\x12$.kith.v1.DeleteBillingAccountRequest\x1a%.kith.v1.DeleteBillingAccountResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12p\n" +
+	"\fListAccounts\x12#.kith.v1.ListBillingAccountsRequest\x1a$.kith.v1.ListBillingAccountsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x02\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_refunds_refunds_proto_rawDescOnce sync.Once

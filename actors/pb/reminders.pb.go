@@ -26,7 +26,8 @@ type SetReminderRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately.
+	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`        // The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -89,6 +90,13 @@ func (x *SetReminderRequest) GetAt() int64 {
 	return 0
 }
 
+func (x *SetReminderRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type SetReminderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -130,6 +138,7 @@ type CancelReminderRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -183,6 +192,13 @@ func (x *CancelReminderRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *CancelReminderRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type CancelReminderResponse struct {
@@ -717,19 +733,21 @@ var File_actors_feature_messaging_reminders_reminders_proto protoreflect.FileDes
 
 const file_actors_feature_messaging_reminders_reminders_proto_rawDesc = "" +
 	"\n" +
-	"2actors/feature/messaging/reminders/reminders.proto\x12\akith.v1\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"~\n" +
+	"2actors/feature/messaging/reminders/reminders.proto\x12\akith.v1\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"\xa0\x01\n" +
 	"\x12SetReminderRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\"\x15\n" +
-	"\x13SetReminderResponse\"q\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x0e\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x15\n" +
+	"\x13SetReminderResponse\"\x93\x01\n" +
 	"\x15CancelReminderRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x18\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x18\n" +
 	"\x16CancelReminderResponse\"\x16\n" +
 	"\x14ListRemindersRequest\"L\n" +
 	"\x15ListRemindersResponse\x123\n" +

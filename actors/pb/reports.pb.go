@@ -45,6 +45,7 @@ type SendReportRequest struct {
 	// Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
 	// staff.
 	Attachments   []string `protobuf:"bytes,12,rep,name=attachments,proto3" json:"attachments,omitempty"`
+	Epoch         string   `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -161,6 +162,13 @@ func (x *SendReportRequest) GetAttachments() []string {
 		return x.Attachments
 	}
 	return nil
+}
+
+func (x *SendReportRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SendReportResponse struct {
@@ -760,13 +768,13 @@ var File_actors_feature_moderation_reports_reports_proto protoreflect.FileDescri
 
 const file_actors_feature_moderation_reports_reports_proto_rawDesc = "" +
 	"\n" +
-	"/actors/feature/moderation/reports/reports.proto\x12\akith.v1\x1a+actors/feature/moderation/cases/cases.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xcc\x03\n" +
+	"/actors/feature/moderation/reports/reports.proto\x12\akith.v1\x1a+actors/feature/moderation/cases/cases.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xee\x03\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
-	"\x04link\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\x04link\x12\x10\n" +
-	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x17\n" +
+	"\x04link\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\x04link\x12\x16\n" +
+	"\x03seq\x18\x04 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12,\n" +
 	"\x06reason\x18\x06 \x01(\x0e2\x14.kith.v1.Case.ReasonR\x06reason\x12\x18\n" +
 	"\x04text\x18\a \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\x12\x17\n" +
@@ -775,7 +783,8 @@ const file_actors_feature_moderation_reports_reports_proto_rawDesc = "" +
 	"\tdecrypted\x18\n" +
 	" \x03(\v2\x19.kith.v1.DecryptedMessageB\x04\xb8\xb5\x18\x05R\tdecrypted\x129\n" +
 	"\froom_message\x18\v \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x05R\vroomMessage\x12&\n" +
-	"\vattachments\x18\f \x03(\tB\x04\xb8\xb5\x18\x04R\vattachments\"\x14\n" +
+	"\vattachments\x18\f \x03(\tB\x04\xb8\xb5\x18\x04R\vattachments\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x14\n" +
 	"\x12SendReportResponse\"|\n" +
 	"\x10DecryptedMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x10\n" +

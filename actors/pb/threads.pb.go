@@ -376,6 +376,7 @@ type GetThreadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the group or channel.
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // The root's seq.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`                                        // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -422,6 +423,13 @@ func (x *GetThreadRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *GetThreadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type GetThreadResponse struct {
@@ -610,6 +618,7 @@ type FollowThreadRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // The root's seq.
 	Following      ThreadItem_Following   `protobuf:"varint,4,opt,name=following,proto3,enum=kith.v1.ThreadItem_Following" json:"following,omitempty"`
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -672,12 +681,20 @@ func (x *FollowThreadRequest) GetFollowing() ThreadItem_Following {
 	return ThreadItem_FOLLOWING_UNSPECIFIED
 }
 
+func (x *FollowThreadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type MarkThreadReadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the group or channel.
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`         // The root's seq.
 	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"` // The seq in the thread of the last reply to mark.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`    // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -738,6 +755,13 @@ func (x *MarkThreadReadRequest) GetThrough() uint64 {
 		return x.Through
 	}
 	return 0
+}
+
+func (x *MarkThreadReadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ThreadResponse struct {
@@ -1578,10 +1602,11 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\tFollowing\x12\x19\n" +
 	"\x15FOLLOWING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFOLLOWED\x10\x01\x12\t\n" +
-	"\x05MUTED\x10\x02\"M\n" +
+	"\x05MUTED\x10\x02\"o\n" +
 	"\x10GetThreadRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xa0\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\xa0\x01\n" +
 	"\x11GetThreadResponse\x12+\n" +
 	"\x06thread\x18\x01 \x01(\v2\x13.kith.v1.ThreadItemR\x06thread\x12+\n" +
 	"\x06rights\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x121\n" +
@@ -1594,19 +1619,21 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\"\\\n" +
 	"\x13ListThreadsResponse\x12-\n" +
 	"\athreads\x18\x01 \x03(\v2\x13.kith.v1.ThreadItemR\athreads\x12\x16\n" +
-	"\x06before\x18\x02 \x01(\x04R\x06before\"\xac\x01\n" +
+	"\x06before\x18\x02 \x01(\x04R\x06before\"\xce\x01\n" +
 	"\x13FollowThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12;\n" +
-	"\tfollowing\x18\x04 \x01(\x0e2\x1d.kith.v1.ThreadItem.FollowingR\tfollowing\"\x8b\x01\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12;\n" +
+	"\tfollowing\x18\x04 \x01(\x0e2\x1d.kith.v1.ThreadItem.FollowingR\tfollowing\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\xb3\x01\n" +
 	"\x15MarkThreadReadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
-	"\athrough\x18\x04 \x01(\x04R\athrough\"=\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x01R\x03seq\x12\x1e\n" +
+	"\athrough\x18\x04 \x01(\x04B\x04\xc0\xb5\x18\x03R\athrough\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"=\n" +
 	"\x0eThreadResponse\x12+\n" +
 	"\x06thread\x18\x01 \x01(\v2\x13.kith.v1.ThreadItemR\x06thread\"n\n" +
 	"\x15DescribeThreadRequest\x12'\n" +
@@ -1664,7 +1691,7 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\aSetName\x12\x1d.kith.v1.SetThreadNameRequest\x1a\x17.kith.v1.ThreadResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12c\n" +
 	"\x05Clear\x12\x1b.kith.v1.ClearThreadRequest\x1a\x1c.kith.v1.ClearThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id(\x010\x01@\x01p\x05\x12`\n" +
 	"\x05State\x12\x1b.kith.v1.ThreadStateRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12h\n" +
-	"\vRootAuthors\x12\x1b.kith.v1.RootAuthorsRequest\x1a\x1c.kith.v1.RootAuthorsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Y\n" +
+	"\vRootAuthors\x12\x1b.kith.v1.RootAuthorsRequest\x1a\x1c.kith.v1.RootAuthorsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01\x12Y\n" +
 	"\bAnnounce\x12\x1e.kith.v1.AnnounceThreadRequest\x1a\x1f.kith.v1.AnnounceThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"NotifyPage\x12\x1f.kith.v1.NotifyFollowersRequest\x1a .kith.v1.NotifyFollowersResponse\"\n" +

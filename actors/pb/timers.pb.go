@@ -295,6 +295,7 @@ type ScheduleRequest struct {
 	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`
 	At             int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`         // When to send the message, in Unix milliseconds.
 	Silent         bool                   `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"` // Notify the recipients without a sound.
+	Epoch          string                 `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`  // As in SendRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -369,6 +370,13 @@ func (x *ScheduleRequest) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *ScheduleRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ScheduleResponse struct {
@@ -1672,15 +1680,16 @@ const file_actors_feature_messaging_timers_timers_proto_rawDesc = "" +
 	"\x12AutoDeleteResponse\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\"\x0f\n" +
 	"\rExpireRequest\"\x10\n" +
-	"\x0eExpireResponse\"\xd9\x01\n" +
+	"\x0eExpireResponse\"\xfb\x01\n" +
 	"\x0fScheduleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x120\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x01R\acontent\x12$\n" +
-	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x01R\acontent\x12*\n" +
+	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyB\x04\xc0\xb5\x18\x02R\x05reply\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06silent\x18\x06 \x01(\bR\x06silent\"\"\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\"\n" +
 	"\x10ScheduleResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"\xc4\x01\n" +
 	"\x16ChangeScheduledRequest\x12'\n" +

@@ -67,3 +67,7 @@ func PutRevision(val []byte, revision uint64) {
 
 // Revision returns the revision in a value that was written with HasRevision.
 func Revision(val []byte) uint64 { return binary.LittleEndian.Uint64(val[RevisionOffset:]) }
+
+// Contract is the newest version of the rows that this build can use. It is declared here, because both the store
+// and the kernel check it. See entity.Contract.
+const Contract = 2

@@ -194,6 +194,7 @@ func (w *swiftWriter) traits(methods []publicMethod) {
 		for trait, set := range map[string]bool{
 			".query": m.query, ".httpOnly": m.httpOnly, ".noToken": m.open, ".whileRestricted": m.always,
 			".requestId": fieldNumber(m.Input, "request_id") != 0,
+			".epoch":     fieldNumber(m.Input, "epoch") != 0,
 		} {
 			if set {
 				traits = append(traits, trait)

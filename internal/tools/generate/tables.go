@@ -104,7 +104,14 @@ func (a *publicAPI) typeScriptTables(g *protogen.GeneratedFile) {
 			g.P("  '", m.name(), "': ", !m.open, ",")
 		}
 	}
-	g.P("};")
+	g.P("};\n\n/** The commands whose request has an `epoch`. */")
+	g.P("export const epochMethods: ReadonlySet<string> = new Set([")
+	for _, m := range a.methods {
+		if fieldNumber(m.Input, "epoch") != 0 {
+			g.P("  '", m.name(), "',")
+		}
+	}
+	g.P("]);")
 }
 
 // javaMethods writes a static function for each method. Unlike constants, functions load no message

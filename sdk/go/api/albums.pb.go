@@ -277,7 +277,9 @@ type CreateAlbumRequest struct {
 	Shared bool `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`
 	// Optional. The seq of a related post, such as a meetup, but not of another album. `readers` is narrowed to the
 	// audience of that post.
-	About         uint64 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`
+	About uint64 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -354,6 +356,13 @@ func (x *CreateAlbumRequest) GetAbout() uint64 {
 	return 0
 }
 
+func (x *CreateAlbumRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type CreateAlbumResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The seq of the album's post.
@@ -417,7 +426,9 @@ type ChangeAlbumRequest struct {
 	Title          *string                `protobuf:"bytes,4,opt,name=title,proto3,oneof" json:"title,omitempty"`
 	Shared         *bool                  `protobuf:"varint,5,opt,name=shared,proto3,oneof" json:"shared,omitempty"`
 	// The ID of the cover item. Zero uses the newest item.
-	CoverId       *uint64 `protobuf:"varint,6,opt,name=cover_id,json=coverId,proto3,oneof" json:"cover_id,omitempty"`
+	CoverId *uint64 `protobuf:"varint,6,opt,name=cover_id,json=coverId,proto3,oneof" json:"cover_id,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -492,6 +503,13 @@ func (x *ChangeAlbumRequest) GetCoverId() uint64 {
 		return *x.CoverId
 	}
 	return 0
+}
+
+func (x *ChangeAlbumRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ChangeAlbumResponse struct {
@@ -890,7 +908,9 @@ type AddToAlbumRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// 1 to 10 items, each with an optional caption of up to 300 characters.
-	Items         []*Album_Item `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"`
+	Items []*Album_Item `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -953,6 +973,13 @@ func (x *AddToAlbumRequest) GetItems() []*Album_Item {
 	return nil
 }
 
+func (x *AddToAlbumRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type AddToAlbumResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ItemIds       []uint64               `protobuf:"varint,1,rep,packed,name=item_ids,json=itemIds,proto3" json:"item_ids,omitempty"`
@@ -1004,8 +1031,10 @@ type CaptionAlbumItemRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
 	Caption        string                 `protobuf:"bytes,5,opt,name=caption,proto3" json:"caption,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CaptionAlbumItemRequest) Reset() {
@@ -1073,6 +1102,13 @@ func (x *CaptionAlbumItemRequest) GetCaption() string {
 	return ""
 }
 
+func (x *CaptionAlbumItemRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type CaptionAlbumItemResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1115,8 +1151,10 @@ type RemoveAlbumItemRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveAlbumItemRequest) Reset() {
@@ -1175,6 +1213,13 @@ func (x *RemoveAlbumItemRequest) GetItemId() uint64 {
 		return x.ItemId
 	}
 	return 0
+}
+
+func (x *RemoveAlbumItemRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type RemoveAlbumItemResponse struct {
@@ -1286,7 +1331,7 @@ const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x1d\n" +
 	"\n" +
 	"may_remove\x18\x06 \x01(\bR\tmayRemove\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xd0\x01\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xe6\x01\n" +
 	"\x12CreateAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1294,10 +1339,11 @@ const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\x05title\x18\x03 \x01(\tR\x05title\x12.\n" +
 	"\areaders\x18\x04 \x01(\v2\x14.kith.api.v1.ReadersR\areaders\x12\x16\n" +
 	"\x06shared\x18\x05 \x01(\bR\x06shared\x12\x14\n" +
-	"\x05about\x18\x06 \x01(\x04R\x05about\"7\n" +
+	"\x05about\x18\x06 \x01(\x04R\x05about\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"7\n" +
 	"\x13CreateAlbumResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\xe8\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\xfe\x01\n" +
 	"\x12ChangeAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1305,7 +1351,8 @@ const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x19\n" +
 	"\x05title\x18\x04 \x01(\tH\x00R\x05title\x88\x01\x01\x12\x1b\n" +
 	"\x06shared\x18\x05 \x01(\bH\x01R\x06shared\x88\x01\x01\x12\x1e\n" +
-	"\bcover_id\x18\x06 \x01(\x04H\x02R\acoverId\x88\x01\x01B\b\n" +
+	"\bcover_id\x18\x06 \x01(\x04H\x02R\acoverId\x88\x01\x01\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epochB\b\n" +
 	"\x06_titleB\t\n" +
 	"\a_sharedB\v\n" +
 	"\t_cover_id\"\x15\n" +
@@ -1331,29 +1378,32 @@ const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\x0fpending_removal\x18\x05 \x01(\bR\x0ependingRemoval\"^\n" +
 	"\x12AlbumItemsResponse\x120\n" +
 	"\x05items\x18\x01 \x03(\v2\x1a.kith.api.v1.AlbumItemViewR\x05items\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x9c\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xb2\x01\n" +
 	"\x11AddToAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12-\n" +
-	"\x05items\x18\x04 \x03(\v2\x17.kith.api.v1.Album.ItemR\x05items\"/\n" +
+	"\x05items\x18\x04 \x03(\v2\x17.kith.api.v1.Album.ItemR\x05items\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"/\n" +
 	"\x12AddToAlbumResponse\x12\x19\n" +
-	"\bitem_ids\x18\x01 \x03(\x04R\aitemIds\"\xa6\x01\n" +
+	"\bitem_ids\x18\x01 \x03(\x04R\aitemIds\"\xbc\x01\n" +
 	"\x17CaptionAlbumItemRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
 	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\x12\x18\n" +
-	"\acaption\x18\x05 \x01(\tR\acaption\"\x1a\n" +
-	"\x18CaptionAlbumItemResponse\"\x8b\x01\n" +
+	"\acaption\x18\x05 \x01(\tR\acaption\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x1a\n" +
+	"\x18CaptionAlbumItemResponse\"\xa1\x01\n" +
 	"\x16RemoveAlbumItemRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x19\n" +
+	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x19\n" +
 	"\x17RemoveAlbumItemResponse\" \n" +
 	"\fAlbumChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq2\xfd\x04\n" +

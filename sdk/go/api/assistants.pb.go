@@ -736,7 +736,9 @@ type StopAnswerRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The seq of the question.
-	Question      uint64 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	Question uint64 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -783,6 +785,13 @@ func (x *StopAnswerRequest) GetQuestion() uint64 {
 		return x.Question
 	}
 	return 0
+}
+
+func (x *StopAnswerRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type StopAnswerResponse struct {
@@ -1266,7 +1275,9 @@ type GrantRequest struct {
 	Latitude  float64 `protobuf:"fixed64,7,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude float64 `protobuf:"fixed64,8,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	// The grant's lifetime, up to 30 days. Zero creates a single-use grant that expires in 10 minutes.
-	Seconds       uint32 `protobuf:"varint,9,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Seconds uint32 `protobuf:"varint,9,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1362,6 +1373,13 @@ func (x *GrantRequest) GetSeconds() uint32 {
 		return x.Seconds
 	}
 	return 0
+}
+
+func (x *GrantRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type GrantResponse struct {
@@ -2247,10 +2265,11 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x04more\x18\x04 \x01(\bR\x04more\"Q\n" +
 	"\x14AnswerReceiptRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"X\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"n\n" +
 	"\x11StopAnswerRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"&\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"&\n" +
 	"\x12StopAnswerResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"I\n" +
 	"\rAnswerPending\x12\x1a\n" +
@@ -2289,7 +2308,7 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1b\n" +
 	"\tparent_id\x18\x03 \x01(\x04R\bparentId\x12\x12\n" +
-	"\x04post\x18\x04 \x01(\x04R\x04post\"\xbe\x02\n" +
+	"\x04post\x18\x04 \x01(\x04R\x04post\"\xd4\x02\n" +
 	"\fGrantRequest\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12.\n" +
 	"\x05scope\x18\x02 \x01(\x0e2\x18.kith.api.v1.Grant.ScopeR\x05scope\x12'\n" +
@@ -2299,7 +2318,8 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\bmessages\x18\x06 \x03(\v2\x19.kith.api.v1.AnswerSourceR\bmessages\x12\x1a\n" +
 	"\blatitude\x18\a \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\b \x01(\x01R\tlongitude\x12\x18\n" +
-	"\aseconds\x18\t \x01(\rR\aseconds\"9\n" +
+	"\aseconds\x18\t \x01(\rR\aseconds\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"9\n" +
 	"\rGrantResponse\x12(\n" +
 	"\x05grant\x18\x01 \x01(\v2\x12.kith.api.v1.GrantR\x05grant\"C\n" +
 	"\x12RevokeGrantRequest\x12\x1d\n" +

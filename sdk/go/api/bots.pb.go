@@ -894,7 +894,9 @@ type PressButtonRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The button's `callback_data`.
-	Data          string `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	Data string `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -953,6 +955,13 @@ func (x *PressButtonRequest) GetSeq() uint64 {
 func (x *PressButtonRequest) GetData() string {
 	if x != nil {
 		return x.Data
+	}
+	return ""
+}
+
+func (x *PressButtonRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
 	}
 	return ""
 }
@@ -1341,13 +1350,14 @@ const file_kith_api_v1_bots_proto_rawDesc = "" +
 	"\x05Entry\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x123\n" +
 	"\bcommands\x18\x02 \x03(\v2\x17.kith.api.v1.BotCommandR\bcommands\x12%\n" +
-	"\x0ereads_messages\x18\x03 \x01(\bR\rreadsMessages\"\x82\x01\n" +
+	"\x0ereads_messages\x18\x03 \x01(\bR\rreadsMessages\"\x98\x01\n" +
 	"\x12PressButtonRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04data\x18\x04 \x01(\tR\x04data\"0\n" +
+	"\x04data\x18\x04 \x01(\tR\x04data\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"0\n" +
 	"\x13PressButtonResponse\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\"\x88\x01\n" +
 	"\x18DisclosedMessagesRequest\x12'\n" +

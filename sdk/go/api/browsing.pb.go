@@ -31,7 +31,9 @@ type SetFavouriteRequest struct {
 	// True adds or moves the favorite, and false removes it.
 	On bool `protobuf:"varint,4,opt,name=on,proto3" json:"on,omitempty"`
 	// An optional folder name of up to 32 characters.
-	Folder        string `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"`
+	Folder string `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -97,6 +99,13 @@ func (x *SetFavouriteRequest) GetOn() bool {
 func (x *SetFavouriteRequest) GetFolder() string {
 	if x != nil {
 		return x.Folder
+	}
+	return ""
+}
+
+func (x *SetFavouriteRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
 	}
 	return ""
 }
@@ -221,7 +230,9 @@ type RecordBrowsingRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The seq of the post, or zero for the tribe or page itself.
-	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -268,6 +279,13 @@ func (x *RecordBrowsingRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *RecordBrowsingRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type RecordBrowsingResponse struct {
@@ -487,7 +505,9 @@ type DeleteBrowsedRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	// Delete all records; the other fields are ignored.
-	All           bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	All bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -541,6 +561,13 @@ func (x *DeleteBrowsedRequest) GetAll() bool {
 		return x.All
 	}
 	return false
+}
+
+func (x *DeleteBrowsedRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type DeleteBrowsedResponse struct {
@@ -754,23 +781,25 @@ var File_kith_api_v1_browsing_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_browsing_proto_rawDesc = "" +
 	"\n" +
-	"\x1akith/api/v1/browsing.proto\x12\vkith.api.v1\"\x97\x01\n" +
+	"\x1akith/api/v1/browsing.proto\x12\vkith.api.v1\"\xad\x01\n" +
 	"\x13SetFavouriteRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02on\x18\x04 \x01(\bR\x02on\x12\x16\n" +
-	"\x06folder\x18\x05 \x01(\tR\x06folder\"\x16\n" +
+	"\x06folder\x18\x05 \x01(\tR\x06folder\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x16\n" +
 	"\x14SetFavouriteResponse\"\x17\n" +
 	"\x15ListFavouritesRequest\"P\n" +
 	"\x16ListFavouritesResponse\x126\n" +
 	"\n" +
 	"favourites\x18\x01 \x03(\v2\x16.kith.api.v1.FavouriteR\n" +
-	"favourites\"R\n" +
+	"favourites\"h\n" +
 	"\x15RecordBrowsingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x18\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x18\n" +
 	"\x16RecordBrowsingResponse\"\x14\n" +
 	"\x12ListBrowsedRequest\"d\n" +
 	"\x13ListBrowsedResponse\x125\n" +
@@ -780,11 +809,12 @@ const file_kith_api_v1_browsing_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\"\x17\n" +
-	"\x15PauseBrowsingResponse\"c\n" +
+	"\x15PauseBrowsingResponse\"y\n" +
 	"\x14DeleteBrowsedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x10\n" +
-	"\x03all\x18\x03 \x01(\bR\x03all\"\x17\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x17\n" +
 	"\x15DeleteBrowsedResponse\"\x13\n" +
 	"\x11FavouritesChanged\"n\n" +
 	"\tFavourite\x12'\n" +

@@ -82,7 +82,9 @@ type OpenThreadRequest struct {
 	// The ID of the tribe or page.
 	ConversationId uint64 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The post's seq.
-	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -129,6 +131,13 @@ func (x *OpenThreadRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *OpenThreadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type OpenThreadResponse struct {
@@ -347,10 +356,11 @@ var File_kith_api_v1_comments_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_comments_proto_rawDesc = "" +
 	"\n" +
-	"\x1akith/api/v1/comments.proto\x12\vkith.api.v1\x1a\x1fkith/api/v1/comment_items.proto\"N\n" +
+	"\x1akith/api/v1/comments.proto\x12\vkith.api.v1\x1a\x1fkith/api/v1/comment_items.proto\"d\n" +
 	"\x11OpenThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"=\n" +
 	"\x12OpenThreadResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xa9\x02\n" +
 	"\x13ListCommentsRequest\x12'\n" +

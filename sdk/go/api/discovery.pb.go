@@ -706,7 +706,9 @@ type DismissRecommendedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The seq of a post or meetup, or zero for the whole tribe.
-	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -755,6 +757,13 @@ func (x *DismissRecommendedRequest) GetSeq() uint64 {
 	return 0
 }
 
+func (x *DismissRecommendedRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type DismissRecommendedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -801,7 +810,9 @@ type SetRecommendationFeedbackRequest struct {
 	// A recommended person.
 	UserId string `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	// Omit it to delete the item's feedback.
-	Rating        SetRecommendationFeedbackRequest_Rating `protobuf:"varint,4,opt,name=rating,proto3,enum=kith.api.v1.SetRecommendationFeedbackRequest_Rating" json:"rating,omitempty"`
+	Rating SetRecommendationFeedbackRequest_Rating `protobuf:"varint,4,opt,name=rating,proto3,enum=kith.api.v1.SetRecommendationFeedbackRequest_Rating" json:"rating,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -862,6 +873,13 @@ func (x *SetRecommendationFeedbackRequest) GetRating() SetRecommendationFeedback
 		return x.Rating
 	}
 	return SetRecommendationFeedbackRequest_RATING_UNSPECIFIED
+}
+
+func (x *SetRecommendationFeedbackRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SetRecommendationFeedbackResponse struct {
@@ -1447,16 +1465,18 @@ const file_kith_api_v1_discovery_proto_rawDesc = "" +
 	"NEAR_TRIBE\x10\x04\x12\n" +
 	"\n" +
 	"\x06VIEWED\x10\x05\x12\f\n" +
-	"\bFEEDBACK\x10\x06\"V\n" +
+	"\bFEEDBACK\x10\x06\"l\n" +
 	"\x19DismissRecommendedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x1c\n" +
-	"\x1aDismissRecommendedResponse\"\x8a\x02\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x1c\n" +
+	"\x1aDismissRecommendedResponse\"\xa0\x02\n" +
 	" SetRecommendationFeedbackRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12L\n" +
-	"\x06rating\x18\x04 \x01(\x0e24.kith.api.v1.SetRecommendationFeedbackRequest.RatingR\x06rating\"D\n" +
+	"\x06rating\x18\x04 \x01(\x0e24.kith.api.v1.SetRecommendationFeedbackRequest.RatingR\x06rating\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"D\n" +
 	"\x06Rating\x12\x16\n" +
 	"\x12RATING_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

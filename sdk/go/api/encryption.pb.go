@@ -164,8 +164,10 @@ type AckEncryptedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The calling device's address.
-	Address       string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Seq     uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +221,13 @@ func (x *AckEncryptedRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *AckEncryptedRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type AckEncryptedResponse struct {
@@ -434,11 +443,12 @@ const file_kith_api_v1_encryption_proto_rawDesc = "" +
 	"registered\x18\x03 \x01(\bR\n" +
 	"registered\x12\x14\n" +
 	"\x05since\x18\x04 \x01(\x04R\x05since\x12'\n" +
-	"\x0fexpired_through\x18\x05 \x01(\x04R\x0eexpiredThrough\"j\n" +
+	"\x0fexpired_through\x18\x05 \x01(\x04R\x0eexpiredThrough\"\x80\x01\n" +
 	"\x13AckEncryptedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x16\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x16\n" +
 	"\x14AckEncryptedResponse\"\x80\x01\n" +
 	"\x17VerifyCommitmentRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +

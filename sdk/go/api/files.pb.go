@@ -1000,8 +1000,10 @@ type OpenOnceRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenOnceRequest) Reset() {
@@ -1053,6 +1055,13 @@ func (x *OpenOnceRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *OpenOnceRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type OpenOnceResponse struct {
@@ -1381,12 +1390,13 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"Y\n" +
 	"\x13SharedFilesResponse\x12*\n" +
 	"\x06events\x18\x01 \x03(\v2\x12.kith.api.v1.EventR\x06events\x12\x16\n" +
-	"\x06before\x18\x02 \x01(\x04R\x06before\"k\n" +
+	"\x06before\x18\x02 \x01(\x04R\x06before\"\x81\x01\n" +
 	"\x0fOpenOnceRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\",\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\",\n" +
 	"\x10OpenOnceResponse\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\"L\n" +
 	"\x0fOpenableRequest\x12'\n" +

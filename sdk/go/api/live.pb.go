@@ -99,7 +99,9 @@ type StartLiveRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// How long to share, from 60 to the `max_seconds` returned by Live.Own.
-	Seconds       uint32 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Seconds uint32 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -153,6 +155,13 @@ func (x *StartLiveRequest) GetSeconds() uint32 {
 		return x.Seconds
 	}
 	return 0
+}
+
+func (x *StartLiveRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type StartLiveResponse struct {
@@ -217,7 +226,9 @@ type MoveLiveRequest struct {
 	Point *LivePoint `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"`
 	// The proximity alert radius in meters, up to 100,000. When another member who is sharing comes within
 	// it, both users receive CameNear. Zero turns the alert off.
-	NearM         uint32 `protobuf:"varint,4,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"`
+	NearM uint32 `protobuf:"varint,4,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -280,6 +291,13 @@ func (x *MoveLiveRequest) GetNearM() uint32 {
 	return 0
 }
 
+func (x *MoveLiveRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type MoveLiveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -321,8 +339,10 @@ type StopLiveRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StopLiveRequest) Reset() {
@@ -374,6 +394,13 @@ func (x *StopLiveRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *StopLiveRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type StopLiveResponse struct {
@@ -967,26 +994,29 @@ const file_kith_api_v1_live_proto_rawDesc = "" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x1d\n" +
 	"\n" +
 	"accuracy_m\x18\x03 \x01(\rR\taccuracyM\x12\x18\n" +
-	"\aheading\x18\x04 \x01(\rR\aheading\"t\n" +
+	"\aheading\x18\x04 \x01(\rR\aheading\"\x8a\x01\n" +
 	"\x10StartLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
-	"\aseconds\x18\x03 \x01(\rR\aseconds\";\n" +
+	"\aseconds\x18\x03 \x01(\rR\aseconds\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\";\n" +
 	"\x11StartLiveResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\"\x91\x01\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"\xa7\x01\n" +
 	"\x0fMoveLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12,\n" +
 	"\x05point\x18\x03 \x01(\v2\x16.kith.api.v1.LivePointR\x05point\x12\x15\n" +
-	"\x06near_m\x18\x04 \x01(\rR\x05nearM\"\x12\n" +
-	"\x10MoveLiveResponse\"k\n" +
+	"\x06near_m\x18\x04 \x01(\rR\x05nearM\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x12\n" +
+	"\x10MoveLiveResponse\"\x81\x01\n" +
 	"\x0fStopLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x12\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x12\n" +
 	"\x10StopLiveResponse\":\n" +
 	"\x0fListLiveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"=\n" +

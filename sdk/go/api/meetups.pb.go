@@ -1004,7 +1004,9 @@ type ChangeMeetupRequest struct {
 	Address        *string                `protobuf:"bytes,7,opt,name=address,proto3,oneof" json:"address,omitempty"`
 	Seats          *uint32                `protobuf:"varint,8,opt,name=seats,proto3,oneof" json:"seats,omitempty"`
 	// A lower limit applies to waitlisted users, but not to seats already reserved.
-	Guests        *uint32 `protobuf:"varint,9,opt,name=guests,proto3,oneof" json:"guests,omitempty"`
+	Guests *uint32 `protobuf:"varint,9,opt,name=guests,proto3,oneof" json:"guests,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1102,6 +1104,13 @@ func (x *ChangeMeetupRequest) GetGuests() uint32 {
 	return 0
 }
 
+func (x *ChangeMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type ChangeMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1146,8 +1155,10 @@ type MoveMeetupRequest struct {
 	// The date's number. Defaults to 1.
 	Date uint32 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`
 	// A local time in the meetup's time zone. See CreateMeetupRequest.starts.
-	Starts        string `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"`
-	Ends          string `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"`
+	Starts string `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"`
+	Ends   string `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1224,6 +1235,13 @@ func (x *MoveMeetupRequest) GetEnds() string {
 	return ""
 }
 
+func (x *MoveMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type MoveMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1266,7 +1284,9 @@ type CancelMeetupRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The date's number. Zero means all dates that have not ended.
-	Date          uint32 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`
+	Date uint32 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1329,6 +1349,13 @@ func (x *CancelMeetupRequest) GetDate() uint32 {
 	return 0
 }
 
+func (x *CancelMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type CancelMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1377,7 +1404,9 @@ type AnswerMeetupRequest struct {
 	// The number of guests. Allowed only with GOING.
 	Guests uint32 `protobuf:"varint,6,opt,name=guests,proto3" json:"guests,omitempty"`
 	// Hides the RSVP from everyone except the organizer.
-	Unlisted      bool `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	Unlisted bool `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1459,6 +1488,13 @@ func (x *AnswerMeetupRequest) GetUnlisted() bool {
 		return x.Unlisted
 	}
 	return false
+}
+
+func (x *AnswerMeetupRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address.
@@ -1718,7 +1754,9 @@ type RemoveAttendeeRequest struct {
 	Date   uint32 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`
 	UserId string `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	// Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER.
-	Undo          bool `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
+	Undo bool `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1795,6 +1833,13 @@ func (x *RemoveAttendeeRequest) GetUndo() bool {
 	return false
 }
 
+func (x *RemoveAttendeeRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type RemoveAttendeeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1840,8 +1885,10 @@ type CheckInRequest struct {
 	// The date's number. Defaults to 1.
 	Date uint32 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`
 	// The check-in code. Case, spaces and hyphens are ignored.
-	Code          string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`
-	UserId        string `protobuf:"bytes,6,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Code   string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`
+	UserId string `protobuf:"bytes,6,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1914,6 +1961,13 @@ func (x *CheckInRequest) GetCode() string {
 func (x *CheckInRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
+	}
+	return ""
+}
+
+func (x *CheckInRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
 	}
 	return ""
 }
@@ -2630,7 +2684,7 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x12\n" +
 	"\x10MyMeetupsRequest\"F\n" +
 	"\x11MyMeetupsResponse\x121\n" +
-	"\ameetups\x18\x01 \x03(\v2\x17.kith.api.v1.MeetupItemR\ameetups\"\xe5\x02\n" +
+	"\ameetups\x18\x01 \x03(\v2\x17.kith.api.v1.MeetupItemR\ameetups\"\xfb\x02\n" +
 	"\x13ChangeMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2641,7 +2695,8 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\x04area\x18\x06 \x01(\tH\x02R\x04area\x88\x01\x01\x12\x1d\n" +
 	"\aaddress\x18\a \x01(\tH\x03R\aaddress\x88\x01\x01\x12\x19\n" +
 	"\x05seats\x18\b \x01(\rH\x04R\x05seats\x88\x01\x01\x12\x1b\n" +
-	"\x06guests\x18\t \x01(\rH\x05R\x06guests\x88\x01\x01B\b\n" +
+	"\x06guests\x18\t \x01(\rH\x05R\x06guests\x88\x01\x01\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epochB\b\n" +
 	"\x06_titleB\x0e\n" +
 	"\f_descriptionB\a\n" +
 	"\x05_areaB\n" +
@@ -2649,7 +2704,7 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\b_addressB\b\n" +
 	"\x06_seatsB\t\n" +
 	"\a_guests\"\x16\n" +
-	"\x14ChangeMeetupResponse\"\xad\x01\n" +
+	"\x14ChangeMeetupResponse\"\xc3\x01\n" +
 	"\x11MoveMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2657,15 +2712,17 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x16\n" +
 	"\x06starts\x18\x05 \x01(\tR\x06starts\x12\x12\n" +
-	"\x04ends\x18\x06 \x01(\tR\x04ends\"\x14\n" +
-	"\x12MoveMeetupResponse\"\x83\x01\n" +
+	"\x04ends\x18\x06 \x01(\tR\x04ends\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x14\n" +
+	"\x12MoveMeetupResponse\"\x99\x01\n" +
 	"\x13CancelMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04date\x18\x04 \x01(\rR\x04date\"\x16\n" +
-	"\x14CancelMeetupResponse\"\xec\x01\n" +
+	"\x04date\x18\x04 \x01(\rR\x04date\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x16\n" +
+	"\x14CancelMeetupResponse\"\x82\x02\n" +
 	"\x13AnswerMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2674,7 +2731,8 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x123\n" +
 	"\x05state\x18\x05 \x01(\x0e2\x1d.kith.api.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06guests\x18\x06 \x01(\rR\x06guests\x12\x1a\n" +
-	"\bunlisted\x18\a \x01(\bR\bunlisted\"C\n" +
+	"\bunlisted\x18\a \x01(\bR\bunlisted\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"C\n" +
 	"\x14AnswerMeetupResponse\x12+\n" +
 	"\x04mine\x18\x01 \x01(\v2\x17.kith.api.v1.AttendanceR\x04mine\"\xca\x01\n" +
 	"\x16MeetupAttendeesRequest\x12'\n" +
@@ -2690,7 +2748,7 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\bAttendee\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06guests\x18\x02 \x01(\rR\x06guests\x12\x18\n" +
-	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xb2\x01\n" +
+	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xc8\x01\n" +
 	"\x15RemoveAttendeeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2698,8 +2756,9 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x12\n" +
-	"\x04undo\x18\x06 \x01(\bR\x04undo\"\x18\n" +
-	"\x16RemoveAttendeeResponse\"\xab\x01\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x18\n" +
+	"\x16RemoveAttendeeResponse\"\xc1\x01\n" +
 	"\x0eCheckInRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2707,7 +2766,8 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\tR\x04code\x12\x17\n" +
-	"\auser_id\x18\x06 \x01(\tR\x06userId\"X\n" +
+	"\auser_id\x18\x06 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"X\n" +
 	"\x0fCheckInResponse\x12\x16\n" +
 	"\x06guests\x18\x01 \x01(\rR\x06guests\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x17\n" +

@@ -445,7 +445,11 @@ type SendRequest struct {
 	// The seq of the last message that the sender had seen when they wrote this one. Messages up to it are marked as
 	// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
 	// conversation marks all.
-	LastSeenSeq   uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	LastSeenSeq uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	// Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
+	// backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
+	// lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -555,6 +559,13 @@ func (x *SendRequest) GetLastSeenSeq() uint64 {
 		return x.LastSeenSeq
 	}
 	return 0
+}
+
+func (x *SendRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
@@ -879,7 +890,9 @@ type ForwardRequest struct {
 	// As in SendRequest.
 	Silent bool `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`
 	// As in SendRequest. It is a seq of the destination.
-	LastSeenSeq   uint64 `protobuf:"varint,7,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	LastSeenSeq uint64 `protobuf:"varint,7,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -963,6 +976,13 @@ func (x *ForwardRequest) GetLastSeenSeq() uint64 {
 	return 0
 }
 
+func (x *ForwardRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type ForwardResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Seqs of the copies.
@@ -1017,7 +1037,9 @@ type EditRequest struct {
 	Content *Content `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
 	// The new inline keyboard. Only bots can set it, and they can omit `content` to keep it. Every edit
 	// replaces the keyboard, so an edit without one removes it.
-	Markup        *ReplyMarkup `protobuf:"bytes,5,opt,name=markup,proto3" json:"markup,omitempty"`
+	Markup *ReplyMarkup `protobuf:"bytes,5,opt,name=markup,proto3" json:"markup,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1087,6 +1109,13 @@ func (x *EditRequest) GetMarkup() *ReplyMarkup {
 	return nil
 }
 
+func (x *EditRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type EditResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The seq of the MessageEdited event, or 0 if the content was unchanged.
@@ -1145,7 +1174,9 @@ type RevokeRequest struct {
 	EnforceWindow bool `protobuf:"varint,5,opt,name=enforce_window,json=enforceWindow,proto3" json:"enforce_window,omitempty"`
 	// Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
 	// DELETE_MESSAGES right.
-	WithReplies   bool `protobuf:"varint,6,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
+	WithReplies bool `protobuf:"varint,6,opt,name=with_replies,json=withReplies,proto3" json:"with_replies,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1220,6 +1251,13 @@ func (x *RevokeRequest) GetWithReplies() bool {
 		return x.WithReplies
 	}
 	return false
+}
+
+func (x *RevokeRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked.
@@ -1407,8 +1445,10 @@ type DeleteRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteRequest) Reset() {
@@ -1462,6 +1502,13 @@ func (x *DeleteRequest) GetSeqs() []uint64 {
 	return nil
 }
 
+func (x *DeleteRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type DeleteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1507,7 +1554,9 @@ type ClearHistoryRequest struct {
 	Through uint64 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
 	// Also remove the chat from the caller's list until its next message, unpin it and delete its draft. See
 	// `deleted` in DialogState. To remove a group permanently, leave it.
-	DeleteChat    bool `protobuf:"varint,4,opt,name=delete_chat,json=deleteChat,proto3" json:"delete_chat,omitempty"`
+	DeleteChat bool `protobuf:"varint,4,opt,name=delete_chat,json=deleteChat,proto3" json:"delete_chat,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1568,6 +1617,13 @@ func (x *ClearHistoryRequest) GetDeleteChat() bool {
 		return x.DeleteChat
 	}
 	return false
+}
+
+func (x *ClearHistoryRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ClearHistoryResponse struct {
@@ -4648,7 +4704,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12.\n" +
 	"\acontent\x18\x04 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x12\x16\n" +
-	"\x06system\x18\x05 \x01(\bR\x06system\"\xde\x03\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\xf4\x03\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4662,7 +4718,8 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x120\n" +
 	"\x06markup\x18\b \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12%\n" +
 	"\x03via\x18B \x01(\v2\x13.kith.api.v1.ViaBotR\x03via\x12\"\n" +
-	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\"\x8e\x01\n" +
+	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x8e\x01\n" +
 	"\x06ViaBot\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x120\n" +
 	"\x06markup\x18\x02 \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\x1d\n" +
@@ -4693,7 +4750,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
-	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\x86\x02\n" +
+	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\x9c\x02\n" +
 	"\x0eForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4702,18 +4759,20 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
 	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
 	"\x06silent\x18\x06 \x01(\bR\x06silent\x12\"\n" +
-	"\rlast_seen_seq\x18\a \x01(\x04R\vlastSeenSeq\"%\n" +
+	"\rlast_seen_seq\x18\a \x01(\x04R\vlastSeenSeq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
-	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"\xc9\x01\n" +
+	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"\xdf\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12.\n" +
 	"\acontent\x18\x04 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x120\n" +
-	"\x06markup\x18\x05 \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\" \n" +
+	"\x06markup\x18\x05 \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\" \n" +
 	"\fEditResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xcb\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xe1\x01\n" +
 	"\rRevokeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4721,7 +4780,8 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12%\n" +
 	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\x12!\n" +
-	"\fwith_replies\x18\x06 \x01(\bR\vwithReplies\"\"\n" +
+	"\fwith_replies\x18\x06 \x01(\bR\vwithReplies\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
 	"\x14MessageLimitsRequest\"\x8f\x02\n" +
@@ -4733,20 +4793,22 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\fclear_direct\x18\x05 \x01(\bR\vclearDirect\x12\x10\n" +
 	"\x03now\x18\x06 \x01(\x03R\x03now\x12\x1f\n" +
 	"\vclock_speed\x18\a \x01(\rR\n" +
-	"clockSpeed\"k\n" +
+	"clockSpeed\"\x81\x01\n" +
 	"\rDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\"\x10\n" +
-	"\x0eDeleteResponse\"\x98\x01\n" +
+	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x10\n" +
+	"\x0eDeleteResponse\"\xae\x01\n" +
 	"\x13ClearHistoryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x1f\n" +
 	"\vdelete_chat\x18\x04 \x01(\bR\n" +
-	"deleteChat\"\x16\n" +
+	"deleteChat\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x16\n" +
 	"\x14ClearHistoryResponse\"\xdf\x01\n" +
 	"\x0eHistoryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x18\n" +

@@ -272,8 +272,10 @@ type MarkActivitySeenRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MarkActivitySeenRequest) Reset() {
@@ -325,6 +327,13 @@ func (x *MarkActivitySeenRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MarkActivitySeenRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type MarkActivitySeenResponse struct {
@@ -934,12 +943,13 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x19kith/api/v1/notices.proto\x12\vkith.api.v1\"\x11\n" +
 	"\x0fActivityRequest\"E\n" +
 	"\x10ActivityResponse\x121\n" +
-	"\anotices\x18\x01 \x03(\v2\x17.kith.api.v1.PostNoticeR\anotices\"s\n" +
+	"\anotices\x18\x01 \x03(\v2\x17.kith.api.v1.PostNoticeR\anotices\"\x89\x01\n" +
 	"\x17MarkActivitySeenRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1a\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x1a\n" +
 	"\x18MarkActivitySeenResponse\"\x1a\n" +
 	"\x18ListPersonNoticesRequest\"P\n" +
 	"\x19ListPersonNoticesResponse\x123\n" +

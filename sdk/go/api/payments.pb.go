@@ -665,7 +665,9 @@ type BeginPaymentRequest struct {
 	// The details that the invoice needs. Only the seller receives them. Card numbers are rejected.
 	OrderInfo *OrderInfo `protobuf:"bytes,3,opt,name=order_info,json=orderInfo,proto3" json:"order_info,omitempty"`
 	// Save the details for later orders, and let the provider offer to save the card.
-	Save          bool `protobuf:"varint,4,opt,name=save,proto3" json:"save,omitempty"`
+	Save bool `protobuf:"varint,4,opt,name=save,proto3" json:"save,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -726,6 +728,13 @@ func (x *BeginPaymentRequest) GetSave() bool {
 		return x.Save
 	}
 	return false
+}
+
+func (x *BeginPaymentRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type BeginPaymentResponse struct {
@@ -1463,13 +1472,14 @@ const file_kith_api_v1_payments_proto_rawDesc = "" +
 	"\n" +
 	"saved_info\x18\x03 \x01(\v2\x16.kith.api.v1.OrderInfoR\tsavedInfo\x121\n" +
 	"\n" +
-	"last_order\x18\x04 \x01(\v2\x12.kith.api.v1.OrderR\tlastOrder\"\x9b\x01\n" +
+	"last_order\x18\x04 \x01(\v2\x12.kith.api.v1.OrderR\tlastOrder\"\xb1\x01\n" +
 	"\x13BeginPaymentRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x125\n" +
 	"\n" +
 	"order_info\x18\x03 \x01(\v2\x16.kith.api.v1.OrderInfoR\torderInfo\x12\x12\n" +
-	"\x04save\x18\x04 \x01(\bR\x04save\"@\n" +
+	"\x04save\x18\x04 \x01(\bR\x04save\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"@\n" +
 	"\x14BeginPaymentResponse\x12(\n" +
 	"\x05order\x18\x01 \x01(\v2\x12.kith.api.v1.OrderR\x05order\"a\n" +
 	"\x16PaymentCheckoutRequest\x12\x19\n" +

@@ -28,7 +28,9 @@ type PinRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The seq of the message to pin.
-	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -84,6 +86,13 @@ func (x *PinRequest) GetSeq() uint64 {
 	return 0
 }
 
+func (x *PinRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type PinResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The seq of the Pinned event, or 0 if the message was already pinned.
@@ -134,7 +143,9 @@ type UnpinRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The seq of the message to unpin. Zero unpins all messages.
-	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +199,13 @@ func (x *UnpinRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *UnpinRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type UnpinResponse struct {
@@ -501,20 +519,22 @@ var File_kith_api_v1_pins_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_pins_proto_rawDesc = "" +
 	"\n" +
-	"\x16kith/api/v1/pins.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\"f\n" +
+	"\x16kith/api/v1/pins.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\"|\n" +
 	"\n" +
 	"PinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1f\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x1f\n" +
 	"\vPinResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"h\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"~\n" +
 	"\fUnpinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"!\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"!\n" +
 	"\rUnpinResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"R\n" +
 	"\x0fListPinsRequest\x12'\n" +

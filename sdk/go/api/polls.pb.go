@@ -51,7 +51,9 @@ type CreatePollRequest struct {
 	// As in SendRequest.
 	Markup *ReplyMarkup `protobuf:"bytes,13,opt,name=markup,proto3" json:"markup,omitempty"`
 	// As in SendRequest.
-	LastSeenSeq   uint64 `protobuf:"varint,20,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	LastSeenSeq uint64 `protobuf:"varint,20,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -184,6 +186,13 @@ func (x *CreatePollRequest) GetLastSeenSeq() uint64 {
 	return 0
 }
 
+func (x *CreatePollRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 // PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
 // vote, and to everyone after the poll closes.
 type PollQuiz struct {
@@ -303,7 +312,9 @@ type PollVoteRequest struct {
 	// Seq of the poll's message.
 	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The 1-based numbers of the selected options.
-	Options       []uint32 `protobuf:"varint,4,rep,packed,name=options,proto3" json:"options,omitempty"`
+	Options []uint32 `protobuf:"varint,4,rep,packed,name=options,proto3" json:"options,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,6 +377,13 @@ func (x *PollVoteRequest) GetOptions() []uint32 {
 	return nil
 }
 
+func (x *PollVoteRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 // PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged.
 type PollVoteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -416,7 +434,9 @@ type ClosePollRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Seq of the poll's message.
-	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +490,13 @@ func (x *ClosePollRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *ClosePollRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ClosePollResponse struct {
@@ -1071,7 +1098,7 @@ var File_kith_api_v1_polls_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_polls_proto_rawDesc = "" +
 	"\n" +
-	"\x17kith/api/v1/polls.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/markup.proto\x1a\x1akith/api/v1/messages.proto\"\x88\x04\n" +
+	"\x17kith/api/v1/polls.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/markup.proto\x1a\x1akith/api/v1/messages.proto\"\x9e\x04\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1088,26 +1115,29 @@ const file_kith_api_v1_polls_proto_rawDesc = "" +
 	"\x05reply\x18\v \x01(\v2\x12.kith.api.v1.ReplyR\x05reply\x12\x16\n" +
 	"\x06silent\x18\f \x01(\bR\x06silent\x120\n" +
 	"\x06markup\x18\r \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\"\n" +
-	"\rlast_seen_seq\x18\x14 \x01(\x04R\vlastSeenSeq\"D\n" +
+	"\rlast_seen_seq\x18\x14 \x01(\x04R\vlastSeenSeq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"D\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12 \n" +
 	"\vexplanation\x18\x02 \x01(\tR\vexplanation\"6\n" +
 	"\x12CreatePollResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\x85\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\x9b\x01\n" +
 	"\x0fPollVoteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
-	"\aoptions\x18\x04 \x03(\rR\aoptions\"$\n" +
+	"\aoptions\x18\x04 \x03(\rR\aoptions\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"$\n" +
 	"\x10PollVoteResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"l\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x82\x01\n" +
 	"\x10ClosePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"%\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"%\n" +
 	"\x11ClosePollResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"O\n" +
 	"\x10ListPollsRequest\x12'\n" +

@@ -421,8 +421,10 @@ type ChangePostRequest struct {
 	// The new audience. Narrowing it also deletes forwarded copies of a page's post.
 	Readers        *Readers `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"`
 	CommentsClosed *bool    `protobuf:"varint,5,opt,name=comments_closed,json=commentsClosed,proto3,oneof" json:"comments_closed,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangePostRequest) Reset() {
@@ -490,6 +492,13 @@ func (x *ChangePostRequest) GetCommentsClosed() bool {
 	return false
 }
 
+func (x *ChangePostRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type ChangePostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -530,7 +539,9 @@ type ViewPostsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// Up to 20 post seqs. Posts that the caller cannot read are ignored.
-	Seqs          []uint64 `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	Seqs []uint64 `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -577,6 +588,13 @@ func (x *ViewPostsRequest) GetSeqs() []uint64 {
 		return x.Seqs
 	}
 	return nil
+}
+
+func (x *ViewPostsRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ViewPostsResponse struct {
@@ -689,19 +707,21 @@ const file_kith_api_v1_posts_proto_rawDesc = "" +
 	"\fAudienceItem\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.kith.api.v1.Readers.KindR\x04kind\x12\x17\n" +
 	"\aat_most\x18\x02 \x01(\rR\x06atMost\x12\x15\n" +
-	"\x06on_web\x18\x03 \x01(\bR\x05onWeb\"\xdf\x01\n" +
+	"\x06on_web\x18\x03 \x01(\bR\x05onWeb\"\xf5\x01\n" +
 	"\x11ChangePostRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12.\n" +
 	"\areaders\x18\x04 \x01(\v2\x14.kith.api.v1.ReadersR\areaders\x12,\n" +
-	"\x0fcomments_closed\x18\x05 \x01(\bH\x00R\x0ecommentsClosed\x88\x01\x01B\x12\n" +
+	"\x0fcomments_closed\x18\x05 \x01(\bH\x00R\x0ecommentsClosed\x88\x01\x01\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epochB\x12\n" +
 	"\x10_comments_closed\"\x14\n" +
-	"\x12ChangePostResponse\"O\n" +
+	"\x12ChangePostResponse\"e\n" +
 	"\x10ViewPostsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x13\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x13\n" +
 	"\x11ViewPostsResponse\"\x1f\n" +
 	"\vPostChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq2\xd6\x03\n" +

@@ -121,7 +121,9 @@ type SetPreviewRequest struct {
 	// The seq of the message.
 	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The result of Fetch. Omit it to remove the preview.
-	Preview       *Link `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
+	Preview *Link `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,6 +184,13 @@ func (x *SetPreviewRequest) GetPreview() *Link {
 		return x.Preview
 	}
 	return nil
+}
+
+func (x *SetPreviewRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SetPreviewResponse struct {
@@ -416,13 +425,14 @@ const file_kith_api_v1_previews_proto_rawDesc = "" +
 	"\x13FetchPreviewRequest\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\"C\n" +
 	"\x14FetchPreviewResponse\x12+\n" +
-	"\apreview\x18\x01 \x01(\v2\x11.kith.api.v1.LinkR\apreview\"\x9a\x01\n" +
+	"\apreview\x18\x01 \x01(\v2\x11.kith.api.v1.LinkR\apreview\"\xb0\x01\n" +
 	"\x11SetPreviewRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12+\n" +
-	"\apreview\x18\x04 \x01(\v2\x11.kith.api.v1.LinkR\apreview\"&\n" +
+	"\apreview\x18\x04 \x01(\v2\x11.kith.api.v1.LinkR\apreview\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"&\n" +
 	"\x12SetPreviewResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x18\n" +
 	"\x16PreviewSettingsRequest\"Q\n" +

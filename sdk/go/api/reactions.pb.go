@@ -33,7 +33,9 @@ type ReactRequest struct {
 	// The seq of the message. Required.
 	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The caller's complete set of reactions. An empty list removes them all.
-	Emoji         []string `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"`
+	Emoji []string `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -94,6 +96,13 @@ func (x *ReactRequest) GetEmoji() []string {
 		return x.Emoji
 	}
 	return nil
+}
+
+func (x *ReactRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ReactResponse struct {
@@ -661,13 +670,14 @@ var File_kith_api_v1_reactions_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_reactions_proto_rawDesc = "" +
 	"\n" +
-	"\x1bkith/api/v1/reactions.proto\x12\vkith.api.v1\"~\n" +
+	"\x1bkith/api/v1/reactions.proto\x12\vkith.api.v1\"\x94\x01\n" +
 	"\fReactRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05emoji\x18\x04 \x03(\tR\x05emoji\"!\n" +
+	"\x05emoji\x18\x04 \x03(\tR\x05emoji\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"!\n" +
 	"\rReactResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"S\n" +
 	"\x14ListReactionsRequest\x12'\n" +

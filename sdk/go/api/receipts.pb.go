@@ -30,8 +30,10 @@ type MarkReadRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MarkReadRequest) Reset() {
@@ -83,6 +85,13 @@ func (x *MarkReadRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MarkReadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 // MarkReadResponse contains the caller's read position and the remaining numbers of unread messages and
@@ -154,8 +163,10 @@ type MarkDeliveredRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MarkDeliveredRequest) Reset() {
@@ -207,6 +218,13 @@ func (x *MarkDeliveredRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *MarkDeliveredRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type MarkDeliveredResponse struct {
@@ -1154,21 +1172,23 @@ var File_kith_api_v1_receipts_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\n" +
-	"\x1akith/api/v1/receipts.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\x1a\x1ekith/api/v1/conversation.proto\"k\n" +
+	"\x1akith/api/v1/receipts.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\x1a\x1ekith/api/v1/conversation.proto\"\x81\x01\n" +
 	"\x0fMarkReadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"X\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"X\n" +
 	"\x10MarkReadResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
-	"\bmentions\x18\x03 \x01(\rR\bmentions\"p\n" +
+	"\bmentions\x18\x03 \x01(\rR\bmentions\"\x86\x01\n" +
 	"\x14MarkDeliveredRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\")\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\")\n" +
 	"\x15MarkDeliveredResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"K\n" +
 	"\x0eReadersRequest\x12'\n" +

@@ -29,7 +29,9 @@ type SetReminderRequest struct {
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately.
-	At            int64 `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`
+	At int64 `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -92,6 +94,13 @@ func (x *SetReminderRequest) GetAt() int64 {
 	return 0
 }
 
+func (x *SetReminderRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type SetReminderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -133,8 +142,10 @@ type CancelReminderRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CancelReminderRequest) Reset() {
@@ -186,6 +197,13 @@ func (x *CancelReminderRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *CancelReminderRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type CancelReminderResponse struct {
@@ -479,19 +497,21 @@ var File_kith_api_v1_reminders_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_reminders_proto_rawDesc = "" +
 	"\n" +
-	"\x1bkith/api/v1/reminders.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/quotes.proto\"~\n" +
+	"\x1bkith/api/v1/reminders.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/quotes.proto\"\x94\x01\n" +
 	"\x12SetReminderRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\"\x15\n" +
-	"\x13SetReminderResponse\"q\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x15\n" +
+	"\x13SetReminderResponse\"\x87\x01\n" +
 	"\x15CancelReminderRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x18\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x18\n" +
 	"\x16CancelReminderResponse\"\x16\n" +
 	"\x14ListRemindersRequest\"P\n" +
 	"\x15ListRemindersResponse\x127\n" +

@@ -50,7 +50,9 @@ type SendReportRequest struct {
 	RoomMessage *Content            `protobuf:"bytes,11,opt,name=room_message,json=roomMessage,proto3" json:"room_message,omitempty"`
 	// Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
 	// staff.
-	Attachments   []string `protobuf:"bytes,12,rep,name=attachments,proto3" json:"attachments,omitempty"`
+	Attachments []string `protobuf:"bytes,12,rep,name=attachments,proto3" json:"attachments,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -167,6 +169,13 @@ func (x *SendReportRequest) GetAttachments() []string {
 		return x.Attachments
 	}
 	return nil
+}
+
+func (x *SendReportRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type SendReportResponse struct {
@@ -331,7 +340,7 @@ var File_kith_api_v1_reports_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_reports_proto_rawDesc = "" +
 	"\n" +
-	"\x19kith/api/v1/reports.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\x1a\x17kith/api/v1/trust.proto\"\xba\x03\n" +
+	"\x19kith/api/v1/reports.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\x1a\x17kith/api/v1/trust.proto\"\xd0\x03\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -346,7 +355,8 @@ const file_kith_api_v1_reports_proto_rawDesc = "" +
 	"\tdecrypted\x18\n" +
 	" \x03(\v2\x1d.kith.api.v1.DecryptedMessageR\tdecrypted\x127\n" +
 	"\froom_message\x18\v \x01(\v2\x14.kith.api.v1.ContentR\vroomMessage\x12 \n" +
-	"\vattachments\x18\f \x03(\tR\vattachments\"\x14\n" +
+	"\vattachments\x18\f \x03(\tR\vattachments\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x14\n" +
 	"\x12SendReportResponse\"|\n" +
 	"\x10DecryptedMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x10\n" +

@@ -216,7 +216,9 @@ type GetThreadRequest struct {
 	// The ID of the group or channel.
 	ConversationId uint64 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The root's seq.
-	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -263,6 +265,13 @@ func (x *GetThreadRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *GetThreadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type GetThreadResponse struct {
@@ -457,8 +466,10 @@ type FollowThreadRequest struct {
 	ConversationId uint64 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The root's seq.
-	Seq           uint64               `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Following     ThreadItem_Following `protobuf:"varint,4,opt,name=following,proto3,enum=kith.api.v1.ThreadItem_Following" json:"following,omitempty"`
+	Seq       uint64               `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Following ThreadItem_Following `protobuf:"varint,4,opt,name=following,proto3,enum=kith.api.v1.ThreadItem_Following" json:"following,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -521,6 +532,13 @@ func (x *FollowThreadRequest) GetFollowing() ThreadItem_Following {
 	return ThreadItem_FOLLOWING_UNSPECIFIED
 }
 
+func (x *FollowThreadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
 type MarkThreadReadRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ID of the group or channel.
@@ -529,7 +547,9 @@ type MarkThreadReadRequest struct {
 	// The root's seq.
 	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The seq in the thread of the last reply to mark.
-	Through       uint64 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`
+	Through uint64 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -590,6 +610,13 @@ func (x *MarkThreadReadRequest) GetThrough() uint64 {
 		return x.Through
 	}
 	return 0
+}
+
+func (x *MarkThreadReadRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ThreadResponse struct {
@@ -1018,10 +1045,11 @@ const file_kith_api_v1_threads_proto_rawDesc = "" +
 	"\tFollowing\x12\x19\n" +
 	"\x15FOLLOWING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFOLLOWED\x10\x01\x12\t\n" +
-	"\x05MUTED\x10\x02\"M\n" +
+	"\x05MUTED\x10\x02\"c\n" +
 	"\x10GetThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xac\x01\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\xac\x01\n" +
 	"\x11GetThreadResponse\x12/\n" +
 	"\x06thread\x18\x01 \x01(\v2\x17.kith.api.v1.ThreadItemR\x06thread\x12/\n" +
 	"\x06rights\x18\x02 \x03(\x0e2\x17.kith.api.v1.Right.KindR\x06rights\x125\n" +
@@ -1034,19 +1062,21 @@ const file_kith_api_v1_threads_proto_rawDesc = "" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\"`\n" +
 	"\x13ListThreadsResponse\x121\n" +
 	"\athreads\x18\x01 \x03(\v2\x17.kith.api.v1.ThreadItemR\athreads\x12\x16\n" +
-	"\x06before\x18\x02 \x01(\x04R\x06before\"\xb0\x01\n" +
+	"\x06before\x18\x02 \x01(\x04R\x06before\"\xc6\x01\n" +
 	"\x13FollowThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12?\n" +
-	"\tfollowing\x18\x04 \x01(\x0e2!.kith.api.v1.ThreadItem.FollowingR\tfollowing\"\x8b\x01\n" +
+	"\tfollowing\x18\x04 \x01(\x0e2!.kith.api.v1.ThreadItem.FollowingR\tfollowing\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\xa1\x01\n" +
 	"\x15MarkThreadReadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x18\n" +
-	"\athrough\x18\x04 \x01(\x04R\athrough\"A\n" +
+	"\athrough\x18\x04 \x01(\x04R\athrough\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"A\n" +
 	"\x0eThreadResponse\x12/\n" +
 	"\x06thread\x18\x01 \x01(\v2\x17.kith.api.v1.ThreadItemR\x06thread\"n\n" +
 	"\x15DescribeThreadRequest\x12'\n" +

@@ -227,7 +227,9 @@ type ScheduleRequest struct {
 	// When to send the message, in Unix milliseconds.
 	At int64 `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`
 	// Notify the recipients without a sound.
-	Silent        bool `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`
+	Silent bool `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -302,6 +304,13 @@ func (x *ScheduleRequest) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *ScheduleRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
 }
 
 type ScheduleResponse struct {
@@ -872,7 +881,7 @@ const file_kith_api_v1_timers_proto_rawDesc = "" +
 	"\x11AutoDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\".\n" +
 	"\x12AutoDeleteResponse\x12\x18\n" +
-	"\aseconds\x18\x01 \x01(\rR\aseconds\"\xdb\x01\n" +
+	"\aseconds\x18\x01 \x01(\rR\aseconds\"\xf1\x01\n" +
 	"\x0fScheduleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -880,7 +889,8 @@ const file_kith_api_v1_timers_proto_rawDesc = "" +
 	"\acontent\x18\x03 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x12(\n" +
 	"\x05reply\x18\x04 \x01(\v2\x12.kith.api.v1.ReplyR\x05reply\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06silent\x18\x06 \x01(\bR\x06silent\"\"\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\"\n" +
 	"\x10ScheduleResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"\xc2\x01\n" +
 	"\x16ChangeScheduledRequest\x12'\n" +

@@ -3164,6 +3164,12 @@ export interface SendRequest {
    * conversation marks all.
    */
   last_seen_seq?: number;
+  /**
+   * Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
+   * backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
+   * lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
+   */
+  epoch?: string;
 }
 
 /**
@@ -3250,6 +3256,8 @@ export interface ForwardRequest {
   silent?: boolean;
   /** As in SendRequest. It is a seq of the destination. */
   last_seen_seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface ForwardResponse {
@@ -3268,6 +3276,8 @@ export interface EditRequest {
    * replaces the keyboard, so an edit without one removes it.
    */
   markup?: ReplyMarkup;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface EditResponse {
@@ -3292,6 +3302,8 @@ export interface RevokeRequest {
    * DELETE_MESSAGES right.
    */
   with_replies?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 /** RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked. */
@@ -3324,6 +3336,8 @@ export interface DeleteRequest {
   conversation_id: number;
   request_id?: string;
   seqs?: number[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type DeleteResponse = Record<string, never>;
@@ -3341,6 +3355,8 @@ export interface ClearHistoryRequest {
    * `deleted` in DialogState. To remove a group permanently, leave it.
    */
   delete_chat?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type ClearHistoryResponse = Record<string, never>;
@@ -4057,6 +4073,8 @@ export interface StopAnswerRequest {
   conversation_id: number;
   /** The seq of the question. */
   question?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface StopAnswerResponse {
@@ -4159,6 +4177,8 @@ export interface GrantRequest {
   longitude?: number;
   /** The grant's lifetime, up to 30 days. Zero creates a single-use grant that expires in 10 minutes. */
   seconds?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface GrantResponse {
@@ -4326,6 +4346,8 @@ export interface CreatePollRequest {
   markup?: ReplyMarkup;
   /** As in SendRequest. */
   last_seen_seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 /**
@@ -4357,6 +4379,8 @@ export interface PollVoteRequest {
   seq?: number;
   /** The 1-based numbers of the selected options. */
   options?: number[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 /** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
@@ -4369,6 +4393,8 @@ export interface ClosePollRequest {
   request_id?: string;
   /** Seq of the poll's message. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface ClosePollResponse {
@@ -4555,6 +4581,8 @@ export interface PressButtonRequest {
   seq?: number;
   /** The button's `callback_data`. */
   data?: string;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface PressButtonResponse {
@@ -4941,6 +4969,8 @@ export interface BeginPaymentRequest {
   order_info?: OrderInfo;
   /** Save the details for later orders, and let the provider offer to save the card. */
   save?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface BeginPaymentResponse {
@@ -5369,6 +5399,8 @@ export interface ViewRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type ViewResponse = Record<string, never>;
@@ -5678,6 +5710,8 @@ export interface MarkReadRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 /**
@@ -5698,6 +5732,8 @@ export interface MarkDeliveredRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface MarkDeliveredResponse {
@@ -6010,6 +6046,16 @@ export interface SyncResponse {
    * usual, and sync again later to get their changes. That sync can repeat changes from this one.
    */
   partial?: boolean;
+  /**
+   * Identifies the server's history, which changes when it is restored from a backup. Store it with the token, and
+   * pass it in commands that name a seq; see SendRequest. If it is empty, pass none.
+   */
+  epoch?: string;
+  /**
+   * With `reset`, the epoch in which the request's token was issued. Use it for commands that were queued without
+   * an epoch.
+   */
+  previous_epoch?: string;
 }
 
 /**
@@ -6083,6 +6129,8 @@ export interface SetDraftRequest {
   /** The seq of the message being replied to, or 0. */
   reply_seq?: number;
   entities?: TextEntity[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type SetDraftResponse = Record<string, never>;
@@ -7515,6 +7563,8 @@ export interface CreateAlbumRequest {
    * audience of that post.
    */
   about?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface CreateAlbumResponse {
@@ -7533,6 +7583,8 @@ export interface ChangeAlbumRequest {
   shared?: boolean;
   /** The ID of the cover item. Zero uses the newest item. */
   cover_id?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type ChangeAlbumResponse = Record<string, never>;
@@ -7591,6 +7643,8 @@ export interface AddToAlbumRequest {
   seq?: number;
   /** 1 to 10 items, each with an optional caption of up to 300 characters. */
   items?: AlbumItem[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface AddToAlbumResponse {
@@ -7603,6 +7657,8 @@ export interface CaptionAlbumItemRequest {
   seq?: number;
   item_id?: number;
   caption?: string;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type CaptionAlbumItemResponse = Record<string, never>;
@@ -7612,6 +7668,8 @@ export interface RemoveAlbumItemRequest {
   request_id?: string;
   seq?: number;
   item_id?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type RemoveAlbumItemResponse = Record<string, never>;
@@ -7630,6 +7688,8 @@ export interface SetFavouriteRequest {
   on?: boolean;
   /** An optional folder name of up to 32 characters. */
   folder?: string;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type SetFavouriteResponse = Record<string, never>;
@@ -7644,6 +7704,8 @@ export interface RecordBrowsingRequest {
   conversation_id?: number;
   /** The seq of the post, or zero for the tribe or page itself. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type RecordBrowsingResponse = Record<string, never>;
@@ -7667,6 +7729,8 @@ export interface DeleteBrowsedRequest {
   seq?: number;
   /** Delete all records; the other fields are ignored. */
   all?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type DeleteBrowsedResponse = Record<string, never>;
@@ -7800,6 +7864,8 @@ export interface OpenThreadRequest {
   conversation_id: number;
   /** The post's seq. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface OpenThreadResponse {
@@ -7896,6 +7962,8 @@ export interface GetThreadRequest {
   conversation_id: number;
   /** The root's seq. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface GetThreadResponse {
@@ -7929,6 +7997,8 @@ export interface FollowThreadRequest {
   /** The root's seq. */
   seq?: number;
   following?: ThreadItemFollowing;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface MarkThreadReadRequest {
@@ -7939,6 +8009,8 @@ export interface MarkThreadReadRequest {
   seq?: number;
   /** The seq in the thread of the last reply to mark. */
   through?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface ThreadResponse {
@@ -8009,6 +8081,8 @@ export interface MarkActivitySeenRequest {
   request_id?: string;
   conversation_id?: number;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type MarkActivitySeenResponse = Record<string, never>;
@@ -8326,6 +8400,8 @@ export interface ChangeMeetupRequest {
   seats?: number;
   /** A lower limit applies to waitlisted users, but not to seats already reserved. */
   guests?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type ChangeMeetupResponse = Record<string, never>;
@@ -8339,6 +8415,8 @@ export interface MoveMeetupRequest {
   /** A local time in the meetup's time zone. See CreateMeetupRequest.starts. */
   starts?: string;
   ends?: string;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type MoveMeetupResponse = Record<string, never>;
@@ -8349,6 +8427,8 @@ export interface CancelMeetupRequest {
   seq?: number;
   /** The date's number. Zero means all dates that have not ended. */
   date?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type CancelMeetupResponse = Record<string, never>;
@@ -8365,6 +8445,8 @@ export interface AnswerMeetupRequest {
   guests?: number;
   /** Hides the RSVP from everyone except the organizer. */
   unlisted?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 /** AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address. */
@@ -8410,6 +8492,8 @@ export interface RemoveAttendeeRequest {
   user_id?: string;
   /** Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER. */
   undo?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type RemoveAttendeeResponse = Record<string, never>;
@@ -8424,6 +8508,8 @@ export interface CheckInRequest {
   /** The check-in code. Case, spaces and hyphens are ignored. */
   code?: string;
   user_id?: string;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface CheckInResponse {
@@ -8611,6 +8697,8 @@ export interface DismissRecommendedRequest {
   conversation_id?: number;
   /** The seq of a post or meetup, or zero for the whole tribe. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type DismissRecommendedResponse = Record<string, never>;
@@ -8630,6 +8718,8 @@ export interface SetRecommendationFeedbackRequest {
   user_id?: string;
   /** Omit it to delete the item's feedback. */
   rating?: SetRecommendationFeedbackRequestRating;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type SetRecommendationFeedbackResponse = Record<string, never>;
@@ -8904,6 +8994,8 @@ export interface ChangePostRequest {
   /** The new audience. Narrowing it also deletes forwarded copies of a page's post. */
   readers?: Readers;
   comments_closed?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type ChangePostResponse = Record<string, never>;
@@ -8912,6 +9004,8 @@ export interface ViewPostsRequest {
   conversation_id: number;
   /** Up to 20 post seqs. Posts that the caller cannot read are ignored. */
   seqs?: number[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type ViewPostsResponse = Record<string, never>;
@@ -9213,6 +9307,8 @@ export interface AckEncryptedRequest {
   /** The calling device's address. */
   address?: string;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type AckEncryptedResponse = Record<string, never>;
@@ -10775,6 +10871,8 @@ export interface StartLiveRequest {
   request_id?: string;
   /** How long to share, from 60 to the `max_seconds` returned by Live.Own. */
   seconds?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface StartLiveResponse {
@@ -10794,6 +10892,8 @@ export interface MoveLiveRequest {
    * it, both users receive CameNear. Zero turns the alert off.
    */
   near_m?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type MoveLiveResponse = Record<string, never>;
@@ -10802,6 +10902,8 @@ export interface StopLiveRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type StopLiveResponse = Record<string, never>;
@@ -11505,6 +11607,8 @@ export interface OpenOnceRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface OpenOnceResponse {
@@ -11794,6 +11898,8 @@ export interface PinRequest {
   request_id?: string;
   /** The seq of the message to pin. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface PinResponse {
@@ -11806,6 +11912,8 @@ export interface UnpinRequest {
   request_id?: string;
   /** The seq of the message to unpin. Zero unpins all messages. */
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface UnpinResponse {
@@ -11869,6 +11977,8 @@ export interface SetPreviewRequest {
   seq?: number;
   /** The result of Fetch. Omit it to remove the preview. */
   preview?: Link;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface SetPreviewResponse {
@@ -12043,6 +12153,8 @@ export interface ReactRequest {
   seq?: number;
   /** The caller's complete set of reactions. An empty list removes them all. */
   emoji?: string[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface ReactResponse {
@@ -12129,6 +12241,8 @@ export interface SetReminderRequest {
   seq?: number;
   /** The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately. */
   at?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type SetReminderResponse = Record<string, never>;
@@ -12137,6 +12251,8 @@ export interface CancelReminderRequest {
   request_id?: string;
   conversation_id?: number;
   seq?: number;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type CancelReminderResponse = Record<string, never>;
@@ -12498,6 +12614,8 @@ export interface ScheduleRequest {
   at?: number;
   /** Notify the recipients without a sound. */
   silent?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export interface ScheduleResponse {
@@ -13587,6 +13705,8 @@ export interface SendReportRequest {
    * staff.
    */
   attachments?: string[];
+  /** As in SendRequest. */
+  epoch?: string;
 }
 
 export type SendReportResponse = Record<string, never>;

@@ -30,6 +30,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Query(history),
 	entity.Query(export),
 	entity.Query(limits),
+	entity.Query(sharedHead),
 
 	entity.Command(forward),
 	entity.Query(func(v *entity.View, req *pb.ReadForForwardRequest) (*pb.ReadForForwardResponse, error) {

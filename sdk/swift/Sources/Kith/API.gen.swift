@@ -2407,12 +2407,15 @@ extension API {
         /// Also remove the chat from the caller's list until its next message, unpin it and delete its draft. See
         /// `deleted` in DialogState. To remove a group permanently, leave it.
         public var deleteChat: Bool
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", through: UInt64 = 0, deleteChat: Bool = false) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", through: UInt64 = 0, deleteChat: Bool = false, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.through = through
             self.deleteChat = deleteChat
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -2421,6 +2424,7 @@ extension API {
             self.requestId = try json.decode("request_id", "")
             self.through = try json.decode("through", 0)
             self.deleteChat = try json.decode("delete_chat", false)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -2429,6 +2433,7 @@ extension API {
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("through", self.through, unless: 0)
             try json.encode("delete_chat", self.deleteChat, unless: false)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -3291,11 +3296,14 @@ extension API {
         public var conversationId: UInt64
         public var requestId: String
         public var seqs: [UInt64]
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seqs: [UInt64] = []) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seqs: [UInt64] = [], epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seqs = seqs
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -3303,6 +3311,7 @@ extension API {
             self.conversationId = try json.decode("conversation_id", 0)
             self.requestId = try json.decode("request_id", "")
             self.seqs = try json.decode("seqs", [])
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -3310,6 +3319,7 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seqs", self.seqs, unless: [])
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -3995,13 +4005,16 @@ extension API {
         /// The new inline keyboard. Only bots can set it, and they can omit `content` to keep it. Every edit
         /// replaces the keyboard, so an edit without one removes it.
         @Indirect public var markup: ReplyMarkup?
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, content: Content? = nil, markup: ReplyMarkup? = nil) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, content: Content? = nil, markup: ReplyMarkup? = nil, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
             self.content = content
             self.markup = markup
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -4011,6 +4024,7 @@ extension API {
             self.seq = try json.decode("seq", 0)
             self.content = try json.decode("content", nil)
             self.markup = try json.decode("markup", nil)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -4020,6 +4034,7 @@ extension API {
             try json.encode("seq", self.seq, unless: 0)
             try json.encode("content", self.content, unless: nil)
             try json.encode("markup", self.markup, unless: nil)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -4580,12 +4595,15 @@ extension API {
         /// The root's seq.
         public var seq: UInt64
         public var following: ThreadItemFollowing
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, following: ThreadItemFollowing = .unspecified) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, following: ThreadItemFollowing = .unspecified, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
             self.following = following
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -4594,6 +4612,7 @@ extension API {
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
             self.following = try json.decode("following", .unspecified)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -4602,6 +4621,7 @@ extension API {
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
             try json.encode("following", self.following, unless: .unspecified)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -4691,8 +4711,10 @@ extension API {
         public var silent: Bool
         /// As in SendRequest. It is a seq of the destination.
         public var lastSeenSeq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seqs: [UInt64] = [], toConversationId: UInt64 = 0, autoDeleteSeconds: Int = 0, silent: Bool = false, lastSeenSeq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seqs: [UInt64] = [], toConversationId: UInt64 = 0, autoDeleteSeconds: Int = 0, silent: Bool = false, lastSeenSeq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seqs = seqs
@@ -4700,6 +4722,7 @@ extension API {
             self.autoDeleteSeconds = autoDeleteSeconds
             self.silent = silent
             self.lastSeenSeq = lastSeenSeq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -4711,6 +4734,7 @@ extension API {
             self.autoDeleteSeconds = try json.decode("auto_delete_seconds", 0)
             self.silent = try json.decode("silent", false)
             self.lastSeenSeq = try json.decode("last_seen_seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -4722,6 +4746,7 @@ extension API {
             try json.encode("auto_delete_seconds", self.autoDeleteSeconds, unless: 0)
             try json.encode("silent", self.silent, unless: false)
             try json.encode("last_seen_seq", self.lastSeenSeq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -5339,22 +5364,27 @@ extension API {
         public var conversationId: UInt64
         /// The root's seq.
         public var seq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, seq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, seq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.seq = seq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
             let json = try FieldDecoder(decoder)
             self.conversationId = try json.decode("conversation_id", 0)
             self.seq = try json.decode("seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
             var json = FieldEncoder(encoder)
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -7378,11 +7408,14 @@ extension API {
         public var conversationId: UInt64
         public var requestId: String
         public var seq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -7390,6 +7423,7 @@ extension API {
             self.conversationId = try json.decode("conversation_id", 0)
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -7397,6 +7431,7 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -7424,11 +7459,14 @@ extension API {
         public var conversationId: UInt64
         public var requestId: String
         public var seq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -7436,6 +7474,7 @@ extension API {
             self.conversationId = try json.decode("conversation_id", 0)
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -7443,6 +7482,7 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -7482,12 +7522,15 @@ extension API {
         public var seq: UInt64
         /// The seq in the thread of the last reply to mark.
         public var through: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, through: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, through: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
             self.through = through
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -7496,6 +7539,7 @@ extension API {
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
             self.through = try json.decode("through", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -7504,6 +7548,7 @@ extension API {
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
             try json.encode("through", self.through, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -8075,11 +8120,14 @@ extension API {
         public var conversationId: UInt64
         public var requestId: String
         public var seq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -8087,6 +8135,7 @@ extension API {
             self.conversationId = try json.decode("conversation_id", 0)
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -8094,6 +8143,7 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -8513,11 +8563,14 @@ extension API {
         public var requestId: String
         /// The seq of the message to pin.
         public var seq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -8525,6 +8578,7 @@ extension API {
             self.conversationId = try json.decode("conversation_id", 0)
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -8532,6 +8586,7 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -9198,12 +9253,15 @@ extension API {
         public var seq: UInt64
         /// The caller's complete set of reactions. An empty list removes them all.
         public var emoji: [String]
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, emoji: [String] = []) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, emoji: [String] = [], epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
             self.emoji = emoji
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -9212,6 +9270,7 @@ extension API {
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
             self.emoji = try json.decode("emoji", [])
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -9220,6 +9279,7 @@ extension API {
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
             try json.encode("emoji", self.emoji, unless: [])
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -9971,14 +10031,17 @@ extension API {
         /// Also deletes the message's thread, comments and album items, even if the message is already revoked. It requires the
         /// DELETE_MESSAGES right.
         public var withReplies: Bool
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, reason: String = "", enforceWindow: Bool = false, withReplies: Bool = false) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, reason: String = "", enforceWindow: Bool = false, withReplies: Bool = false, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
             self.reason = reason
             self.enforceWindow = enforceWindow
             self.withReplies = withReplies
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -9989,6 +10052,7 @@ extension API {
             self.reason = try json.decode("reason", "")
             self.enforceWindow = try json.decode("enforce_window", false)
             self.withReplies = try json.decode("with_replies", false)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -9999,6 +10063,7 @@ extension API {
             try json.encode("reason", self.reason, unless: "")
             try json.encode("enforce_window", self.enforceWindow, unless: false)
             try json.encode("with_replies", self.withReplies, unless: false)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -10293,8 +10358,10 @@ extension API {
         /// Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
         /// staff.
         public var attachments: [String]
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", link: String = "", seq: UInt64 = 0, userId: String = "", reason: CaseReason = .unspecified, text: String = "", itemId: UInt64 = 0, includeEarlier: Bool = false, decrypted: [DecryptedMessage] = [], roomMessage: Content? = nil, attachments: [String] = []) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", link: String = "", seq: UInt64 = 0, userId: String = "", reason: CaseReason = .unspecified, text: String = "", itemId: UInt64 = 0, includeEarlier: Bool = false, decrypted: [DecryptedMessage] = [], roomMessage: Content? = nil, attachments: [String] = [], epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.link = link
@@ -10307,6 +10374,7 @@ extension API {
             self.decrypted = decrypted
             self.roomMessage = roomMessage
             self.attachments = attachments
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -10323,6 +10391,7 @@ extension API {
             self.decrypted = try json.decode("decrypted", [])
             self.roomMessage = try json.decode("room_message", nil)
             self.attachments = try json.decode("attachments", [])
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -10339,6 +10408,7 @@ extension API {
             try json.encode("decrypted", self.decrypted, unless: [])
             try json.encode("room_message", self.roomMessage, unless: nil)
             try json.encode("attachments", self.attachments, unless: [])
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -10369,8 +10439,12 @@ extension API {
         /// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
         /// conversation marks all.
         public var lastSeenSeq: UInt64
+        /// Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
+        /// backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
+        /// lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", content: Content? = nil, reply: Reply? = nil, readers: Readers? = nil, autoDeleteSeconds: Int = 0, fileSource: FileSource? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, via: ViaBot? = nil, lastSeenSeq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", content: Content? = nil, reply: Reply? = nil, readers: Readers? = nil, autoDeleteSeconds: Int = 0, fileSource: FileSource? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, via: ViaBot? = nil, lastSeenSeq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.content = content
@@ -10382,6 +10456,7 @@ extension API {
             self.markup = markup
             self.via = via
             self.lastSeenSeq = lastSeenSeq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -10397,6 +10472,7 @@ extension API {
             self.markup = try json.decode("markup", nil)
             self.via = try json.decode("via", nil)
             self.lastSeenSeq = try json.decode("last_seen_seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -10412,6 +10488,7 @@ extension API {
             try json.encode("markup", self.markup, unless: nil)
             try json.encode("via", self.via, unless: nil)
             try json.encode("last_seen_seq", self.lastSeenSeq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -10482,13 +10559,16 @@ extension API {
         /// The seq of the message being replied to, or 0.
         public var replySeq: UInt64
         public var entities: [TextEntity]
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(requestId: String = "", conversationId: UInt64 = 0, text: String = "", replySeq: UInt64 = 0, entities: [TextEntity] = []) {
+        public init(requestId: String = "", conversationId: UInt64 = 0, text: String = "", replySeq: UInt64 = 0, entities: [TextEntity] = [], epoch: String = "") {
             self.requestId = requestId
             self.conversationId = conversationId
             self.text = text
             self.replySeq = replySeq
             self.entities = entities
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -10498,6 +10578,7 @@ extension API {
             self.text = try json.decode("text", "")
             self.replySeq = try json.decode("reply_seq", 0)
             self.entities = try json.decode("entities", [])
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -10507,6 +10588,7 @@ extension API {
             try json.encode("text", self.text, unless: "")
             try json.encode("reply_seq", self.replySeq, unless: 0)
             try json.encode("entities", self.entities, unless: [])
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -11278,14 +11360,22 @@ extension API {
         /// Some chats could not be read, because a part of the server's cluster is unavailable. Store the token as
         /// usual, and sync again later to get their changes. That sync can repeat changes from this one.
         public var partial: Bool
+        /// Identifies the server's history, which changes when it is restored from a backup. Store it with the token, and
+        /// pass it in commands that name a seq; see SendRequest. If it is empty, pass none.
+        public var epoch: String
+        /// With `reset`, the epoch in which the request's token was issued. Use it for commands that were queued without
+        /// an epoch.
+        public var previousEpoch: String
 
-        public init(token: String = "", more: Bool = false, reset: Bool = false, dialogs: [SyncedDialog] = [], people: [PersonItem] = [], partial: Bool = false) {
+        public init(token: String = "", more: Bool = false, reset: Bool = false, dialogs: [SyncedDialog] = [], people: [PersonItem] = [], partial: Bool = false, epoch: String = "", previousEpoch: String = "") {
             self.token = token
             self.more = more
             self.reset = reset
             self.dialogs = dialogs
             self.people = people
             self.partial = partial
+            self.epoch = epoch
+            self.previousEpoch = previousEpoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -11296,6 +11386,8 @@ extension API {
             self.dialogs = try json.decode("dialogs", [])
             self.people = try json.decode("people", [])
             self.partial = try json.decode("partial", false)
+            self.epoch = try json.decode("epoch", "")
+            self.previousEpoch = try json.decode("previous_epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -11306,6 +11398,8 @@ extension API {
             try json.encode("dialogs", self.dialogs, unless: [])
             try json.encode("people", self.people, unless: [])
             try json.encode("partial", self.partial, unless: false)
+            try json.encode("epoch", self.epoch, unless: "")
+            try json.encode("previous_epoch", self.previousEpoch, unless: "")
         }
     }
 
@@ -11734,11 +11828,14 @@ extension API {
         public var requestId: String
         /// The seq of the message to unpin. Zero unpins all messages.
         public var seq: UInt64
+        /// As in SendRequest.
+        public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0) {
+        public init(conversationId: UInt64 = 0, requestId: String = "", seq: UInt64 = 0, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.seq = seq
+            self.epoch = epoch
         }
 
         public init(from decoder: any Decoder) throws {
@@ -11746,6 +11843,7 @@ extension API {
             self.conversationId = try json.decode("conversation_id", 0)
             self.requestId = try json.decode("request_id", "")
             self.seq = try json.decode("seq", 0)
+            self.epoch = try json.decode("epoch", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -11753,6 +11851,7 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("request_id", self.requestId, unless: "")
             try json.encode("seq", self.seq, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
         }
     }
 
@@ -12177,16 +12276,16 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "92392d1c1cec9ead"
+    static let schemaVersion = "de84d48d4b073a4e"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
-        case "Messages.Send": [.requestId]
-        case "Messages.Edit": [.requestId]
-        case "Messages.Revoke": [.requestId]
-        case "Messages.Delete": [.requestId]
-        case "Messages.ClearHistory": [.requestId]
-        case "Messages.Forward": [.requestId]
+        case "Messages.Send": [.epoch, .requestId]
+        case "Messages.Edit": [.epoch, .requestId]
+        case "Messages.Revoke": [.epoch, .requestId]
+        case "Messages.Delete": [.epoch, .requestId]
+        case "Messages.ClearHistory": [.epoch, .requestId]
+        case "Messages.Forward": [.epoch, .requestId]
         case "Messages.Limits": [.query]
         case "Messages.History": [.query]
         case "Messages.Export": [.httpOnly, .query]
@@ -12194,15 +12293,15 @@ extension API {
         case "Assistants.OpenAnswers": [.query]
         case "Assistants.Text": [.query]
         case "Assistants.Receipt": [.query]
-        case "Assistants.Stop": []
-        case "Assistants.Grant": []
+        case "Assistants.Stop": [.epoch]
+        case "Assistants.Grant": [.epoch]
         case "Assistants.Revoke": [.requestId, .whileRestricted]
         case "Assistants.Grants": [.query]
         case "Assistants.Usage": [.query, .whileRestricted]
         case "Assistants.Audit": [.httpOnly]
-        case "Polls.Create": [.requestId]
-        case "Polls.Vote": [.requestId]
-        case "Polls.Close": [.requestId]
+        case "Polls.Create": [.epoch, .requestId]
+        case "Polls.Vote": [.epoch, .requestId]
+        case "Polls.Close": [.epoch, .requestId]
         case "Polls.List": [.query]
         case "Polls.Voters": [.query]
         case "Bots.List": [.query]
@@ -12210,7 +12309,7 @@ extension API {
         case "Bots.Change": [.requestId]
         case "Bots.Delete": [.requestId]
         case "Bots.Menu": [.query]
-        case "Bots.Press": [.requestId]
+        case "Bots.Press": [.epoch, .requestId]
         case "Bots.Disclosed": [.query]
         case "BotTokens.CreateBot": [.httpOnly]
         case "BotTokens.Rotate": [.httpOnly]
@@ -12225,7 +12324,7 @@ extension API {
         case "Translations.Transcribe": [.httpOnly]
         case "Processors.List": [.httpOnly, .query, .whileRestricted]
         case "Payments.Form": [.query]
-        case "Payments.Begin": []
+        case "Payments.Begin": [.epoch]
         case "Payments.Checkout": [.httpOnly]
         case "Payments.GetOrder": [.query]
         case "Payments.Saved": [.query, .whileRestricted]
@@ -12250,13 +12349,13 @@ extension API {
         case "Ads.Refresh": [.httpOnly]
         case "Channels.Create": [.requestId]
         case "Channels.Change": [.requestId]
-        case "Channels.View": [.requestId]
+        case "Channels.View": [.epoch, .requestId]
         case "Channels.Views": [.query]
         case "Marks.Set": [.httpOnly]
         case "People.Get": [.query]
         case "People.Preview": [.query]
-        case "Receipts.MarkRead": [.requestId]
-        case "Receipts.MarkDelivered": [.requestId]
+        case "Receipts.MarkRead": [.epoch, .requestId]
+        case "Receipts.MarkDelivered": [.epoch, .requestId]
         case "Receipts.Readers": [.query]
         case "Receipts.ReadThrough": [.query]
         case "Receipts.SetSharing": [.requestId]
@@ -12267,7 +12366,7 @@ extension API {
         case "Dialogs.SetMuted": [.requestId]
         case "Dialogs.SetArchived": [.requestId]
         case "Dialogs.SetHidden": [.requestId]
-        case "Dialogs.SetDraft": [.requestId]
+        case "Dialogs.SetDraft": [.epoch, .requestId]
         case "Dialogs.MarkUnread": [.requestId]
         case "Directs.Open": [.requestId]
         case "Directs.Accept": [.requestId]
@@ -12338,54 +12437,54 @@ extension API {
         case "Rooms.SetAttribute": [.requestId]
         case "Rooms.Attributes": [.query]
         case "SavedMessages.Open": [.requestId]
-        case "Albums.Create": [.requestId]
-        case "Albums.Change": [.requestId]
+        case "Albums.Create": [.epoch, .requestId]
+        case "Albums.Change": [.epoch, .requestId]
         case "Albums.List": [.query]
         case "Albums.Get": [.query]
         case "Albums.Items": [.query]
-        case "Albums.Add": [.requestId]
-        case "Albums.Caption": [.requestId]
-        case "Albums.Remove": [.requestId]
-        case "Favourites.Set": [.requestId]
+        case "Albums.Add": [.epoch, .requestId]
+        case "Albums.Caption": [.epoch, .requestId]
+        case "Albums.Remove": [.epoch, .requestId]
+        case "Favourites.Set": [.epoch, .requestId]
         case "Favourites.List": [.query]
-        case "Browsing.Record": []
+        case "Browsing.Record": [.epoch]
         case "Browsing.List": [.query]
         case "Browsing.Pause": [.requestId]
-        case "Browsing.Delete": []
-        case "Comments.Open": []
+        case "Browsing.Delete": [.epoch]
+        case "Comments.Open": [.epoch]
         case "Comments.List": [.query]
-        case "Threads.Open": []
+        case "Threads.Open": [.epoch]
         case "Threads.List": [.query]
-        case "Threads.SetFollowing": [.requestId]
-        case "Threads.MarkRead": [.requestId]
+        case "Threads.SetFollowing": [.epoch, .requestId]
+        case "Threads.MarkRead": [.epoch, .requestId]
         case "Threads.Describe": [.httpOnly, .query]
         case "Threads.SetName": [.httpOnly, .requestId]
         case "Threads.Clear": [.httpOnly, .requestId]
         case "Notices.List": [.query]
-        case "Notices.MarkSeen": [.requestId]
+        case "Notices.MarkSeen": [.epoch, .requestId]
         case "Notices.ListPeople": [.query]
         case "Notices.MarkPeopleSeen": [.requestId]
         case "Meetups.Create": [.requestId]
         case "Meetups.Get": [.query]
         case "Meetups.List": [.query]
         case "Meetups.Mine": [.query]
-        case "Meetups.Change": [.requestId]
-        case "Meetups.Move": [.requestId]
-        case "Meetups.Cancel": [.requestId]
-        case "Meetups.Answer": [.requestId]
+        case "Meetups.Change": [.epoch, .requestId]
+        case "Meetups.Move": [.epoch, .requestId]
+        case "Meetups.Cancel": [.epoch, .requestId]
+        case "Meetups.Answer": [.epoch, .requestId]
         case "Meetups.Attendees": [.query]
-        case "Meetups.RemoveAttendee": [.requestId]
-        case "Meetups.CheckIn": [.requestId]
+        case "Meetups.RemoveAttendee": [.epoch, .requestId]
+        case "Meetups.CheckIn": [.epoch, .requestId]
         case "Meetups.Download": [.query]
         case "Calendars.Open": [.requestId]
         case "Calendars.List": [.query]
         case "Calendars.Close": [.requestId, .whileRestricted]
         case "Discovery.Find": []
         case "Discovery.Recommend": []
-        case "Discovery.SetFeedback": []
+        case "Discovery.SetFeedback": [.epoch]
         case "Discovery.ListFeedback": []
         case "Discovery.ClearFeedback": []
-        case "Discovery.Dismiss": []
+        case "Discovery.Dismiss": [.epoch]
         case "Discovery.SetPage": []
         case "Discovery.GetPage": [.query]
         case "Feed.List": [.query]
@@ -12403,8 +12502,8 @@ extension API {
         case "Posts.OfPerson": [.query]
         case "Posts.Get": [.query]
         case "Posts.Audience": [.query]
-        case "Posts.Change": [.requestId]
-        case "Posts.View": []
+        case "Posts.Change": [.epoch, .requestId]
+        case "Posts.View": [.epoch]
         case "Tribes.Create": [.requestId]
         case "Tribes.Get": [.query]
         case "Tribes.List": [.query]
@@ -12416,7 +12515,7 @@ extension API {
         case "Tribes.Groups": [.query]
         case "Tribes.RemoveGroup": [.requestId]
         case "Encryption.Roster": [.query]
-        case "Encryption.Ack": []
+        case "Encryption.Ack": [.epoch]
         case "Encryption.Verify": [.query]
         case "Keys.Status": [.query]
         case "Keys.SetIdentity": [.requestId]
@@ -12489,9 +12588,9 @@ extension API {
         case "Encounters.List": [.query]
         case "Encounters.Wave": []
         case "Encounters.Forget": []
-        case "Live.Start": [.requestId]
-        case "Live.Move": []
-        case "Live.Stop": [.requestId, .whileRestricted]
+        case "Live.Start": [.epoch, .requestId]
+        case "Live.Move": [.epoch]
+        case "Live.Stop": [.epoch, .requestId, .whileRestricted]
         case "Live.List": [.query]
         case "Live.Own": [.query]
         case "Interests.Set": []
@@ -12525,7 +12624,7 @@ extension API {
         case "Files.Delete": [.requestId]
         case "Files.Link": [.httpOnly]
         case "Files.Shared": [.query]
-        case "Files.Open": [.requestId]
+        case "Files.Open": [.epoch, .requestId]
         case "Files.Openable": [.query]
         case "EncryptedFiles.Begin": [.httpOnly]
         case "EncryptedFiles.Delete": [.httpOnly]
@@ -12539,11 +12638,11 @@ extension API {
         case "Imports.Claim": [.requestId]
         case "Imports.DecideClaim": [.requestId]
         case "Imports.DeleteAuthor": [.requestId]
-        case "Pins.Pin": [.requestId]
-        case "Pins.Unpin": [.requestId]
+        case "Pins.Pin": [.epoch, .requestId]
+        case "Pins.Unpin": [.epoch, .requestId]
         case "Pins.List": [.query]
         case "Previews.Fetch": [.httpOnly]
-        case "Previews.Set": [.requestId]
+        case "Previews.Set": [.epoch, .requestId]
         case "Previews.Settings": [.query]
         case "Previews.SetEnabled": [.requestId]
         case "Push.Get": [.query]
@@ -12553,11 +12652,11 @@ extension API {
         case "Push.SetForeground": []
         case "Push.SetNotifyAll": [.requestId]
         case "Push.GetNotifyAll": [.query]
-        case "Reactions.React": [.requestId]
+        case "Reactions.React": [.epoch, .requestId]
         case "Reactions.List": [.query]
         case "Reactions.Actors": [.query]
-        case "Reminders.Set": [.requestId]
-        case "Reminders.Cancel": [.requestId]
+        case "Reminders.Set": [.epoch, .requestId]
+        case "Reminders.Cancel": [.epoch, .requestId]
         case "Reminders.List": [.query]
         case "Search.Messages": [.query]
         case "Search.Within": [.query]
@@ -12577,7 +12676,7 @@ extension API {
         case "Stickers.TakeDown": [.httpOnly, .requestId]
         case "Timers.SetAutoDelete": [.requestId]
         case "Timers.AutoDelete": [.query]
-        case "Timers.Schedule": [.requestId]
+        case "Timers.Schedule": [.epoch, .requestId]
         case "Timers.ChangeScheduled": [.requestId]
         case "Timers.CancelScheduled": [.requestId]
         case "Timers.Scheduled": [.query]
@@ -12609,7 +12708,7 @@ extension API {
         case "Cases.Extend": [.requestId]
         case "Cases.Decide": [.requestId]
         case "Cases.Approve": [.requestId]
-        case "Reports.Send": [.requestId]
+        case "Reports.Send": [.epoch, .requestId]
         case "Sanctions.List": [.query, .whileRestricted]
         case "Sanctions.Appeal": [.requestId, .whileRestricted]
         case "Sanctions.History": [.query]

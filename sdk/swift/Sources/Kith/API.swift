@@ -40,6 +40,8 @@ public struct MethodTraits: OptionSet, Sendable {
     public static let noToken = Self(rawValue: 1 << 3)
     /// A user with unmet requirements can call the method over HTTP.
     public static let whileRestricted = Self(rawValue: 1 << 4)
+    /// The request has an `epoch`, which keeps its seqs from being taken for newer messages after a restore.
+    public static let epoch = Self(rawValue: 1 << 5)
 
     var usesHTTP: Bool { !isDisjoint(with: [.httpOnly, .noToken, .whileRestricted]) }
 }
