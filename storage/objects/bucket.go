@@ -41,7 +41,7 @@ func (b *Bucket) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	return body, wrapS3Error("get", err)
 }
 
-// Delete removes an object. A missing key is not an error.
+// Delete removes an object, and its versions if the credentials allow it. A missing key is not an error.
 func (b *Bucket) Delete(ctx context.Context, key string) error { return b.s3.delete(ctx, key) }
 
 // List calls yield with each key below dir, relative to dir, until yield fails. dir must end with

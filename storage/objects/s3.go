@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -34,8 +35,8 @@ const (
 type S3Config struct {
 	// URL is the S3 endpoint without the bucket name, such as https://s3.eu-central-1.amazonaws.com.
 	URL string `toml:"url"`
-	// Bucket is the name of an existing bucket. Versioning must be off, or deleted objects would be
-	// retained.
+	// Bucket is the name of an existing bucket. If it has versioning, deleting an object deletes all its
+	// versions.
 	Bucket string `toml:"bucket"`
 	// Prefix is a key prefix that lets several servers share a bucket.
 	Prefix string `toml:"prefix"`
@@ -45,7 +46,7 @@ type S3Config struct {
 	// require. Amazon S3, Google Cloud Storage and Alibaba OSS are detected without it.
 	VirtualHosted bool `toml:"virtual_hosted"`
 	// AccessKey is the access key ID. It needs permission to put, get, delete and list objects in the
-	// bucket.
+	// bucket. With versioning, it must also be able to list and delete versions.
 	AccessKey string `toml:"access_key"`
 	// SecretKeyFile is the path to a file that contains the secret access key. The file must be accessible
 	// only to its owner.
@@ -95,6 +96,8 @@ type bucket struct {
 	client *minio.Core
 	name   string
 	prefix string // empty, or ends with a slash
+
+	unversionedAt atomic.Pointer[time.Time] // when the bucket was last found to have no versions to delete
 }
 
 // S3 returns a Store backed by an S3 bucket. It reads the secret key file but makes no network requests.
@@ -237,6 +240,9 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 }
 
 func (b *bucket) delete(ctx context.Context, key string) error {
+	if done, err := b.deleteVersions(ctx, key); done || err != nil {
+		return wrapS3Error("delete", err)
+	}
 	err := b.client.RemoveObject(ctx, b.name, b.prefix+key, minio.RemoveObjectOptions{})
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // Google Cloud Storage returns this error; AWS does not.
 		return nil

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -34,6 +35,7 @@ type Server struct {
 
 	t       testing.TB
 	root    string
+	options []string      // of the posix backend
 	process *os.Process   // nil while the server is stopped
 	ended   chan struct{} // closed when the process exits
 }
@@ -76,7 +78,8 @@ func (s *Server) Start() {
 	address := strings.TrimPrefix(s.Config.URL, "http://")
 	// --sidecar avoids extended attributes, which some file systems lack.
 	cmd := exec.Command(path, "--quiet", "--keep-alive", "--port", address, "--access", s.Config.AccessKey, "--secret", Secret,
-		"posix", "--sidecar", filepath.Join(s.root, "attributes"), filepath.Dir(s.Dir))
+		"posix", "--sidecar", filepath.Join(s.root, "attributes"))
+	cmd.Args = slices.Concat(cmd.Args, s.options, []string{filepath.Dir(s.Dir)})
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
