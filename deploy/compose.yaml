@@ -8,7 +8,11 @@ services:
     environment:
       KITH_CONFIG: /etc/kith/kith.toml
     ports: ["443:443", "3478:3478/tcp", "3478:3478/udp"]
-    volumes: ["config:/etc/kith", "data:/var/lib/kith"]
+    volumes:
+      - config:/etc/kith
+      - data:/var/lib/kith
+      # For backups on another disk, give its directory to user 10001, and answer /backups to kith init.
+      #- /mnt/backups/kith:/backups
     restart: unless-stopped
     stop_grace_period: 30s
     read_only: true

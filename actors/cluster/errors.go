@@ -22,6 +22,8 @@ var (
 		"the cluster already has {limit} unused invitations; each expires after one hour")
 	errClusterInvitationExpired = entity.DefineError(entity.Denied, "cluster_invitation_expired",
 		"this invitation has expired or was already used; get a new one with kith cluster invite")
+	errClusterInvitationClaimed = entity.DefineError(entity.Denied, "cluster_invitation_claimed",
+		"this invitation was already used by another machine or under another name; see kith audit list --server, and get a new one with kith cluster invite")
 	errNodeCannotJoin = entity.DefineError(entity.Invalid, "node_cannot_join",
 		"this node cannot join; give it an empty data directory, and check cluster.name and cluster.listen")
 	errNodeVersionTooOld = entity.DefineError(entity.Conflict, "node_version_too_old",

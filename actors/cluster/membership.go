@@ -44,7 +44,9 @@ type member struct {
 
 // invitationRecord is the stored form of an invitation.
 type invitationRecord struct {
-	Hash   []byte    `json:"hash"` // SHA-256 of the secret
+	// Hash is the SHA-256 of the secret. Once a machine has fetched the configuration, the hashes of its name and
+	// its identity follow (see invitationHash). Older nodes would drop a separate field, and accept any machine.
+	Hash   []byte    `json:"hash"`
 	Until  time.Time `json:"until"`
 	UsedBy uint64    `json:"used_by,omitempty"` // the node that used the invitation, which may retry its join
 }

@@ -141,7 +141,7 @@ func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*cluster
 		}
 	}
 	if a.Id == 0 {
-		return g.sendSetup(req)
+		return g.sendSetup(ctx, req)
 	}
 	given := &clusterpb.JoinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addresses: []string{g.transport.addr}}
 	var err error

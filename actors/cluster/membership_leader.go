@@ -3,7 +3,6 @@ package cluster
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"slices"
 	"time"
@@ -163,12 +162,14 @@ func (r *membership) useInvitation(a admission, now time.Time) error {
 	if a.HasKey {
 		return nil
 	}
-	hash := sha256.Sum256(a.Secret)
-	i := slices.IndexFunc(r.Invitations, func(i invitationRecord) bool { return bytes.Equal(i.Hash, hash[:]) })
-	if i < 0 || now.After(r.Invitations[i].Until) || r.Invitations[i].UsedBy != 0 && r.Invitations[i].UsedBy != a.Id {
+	i := r.invitation(a.Secret, now)
+	if i == nil || i.UsedBy != 0 && i.UsedBy != a.Id {
 		return errClusterInvitationExpired
 	}
-	r.Invitations[i].UsedBy = a.Id
+	if i.isClaimed() && !bytes.HasPrefix(i.Hash, invitationHash(a.Secret, []byte(a.Name))) {
+		return errClusterInvitationClaimed
+	}
+	i.UsedBy = a.Id
 	return nil
 }
 

@@ -39,6 +39,8 @@ type Config struct {
 	ExportTenant func(*tenancy.Tenant) ([]byte, error)
 	// ExportSetup encodes the configuration for an invited node or gateway. See RequestSetup.
 	ExportSetup func(forGateway bool) ([]byte, error)
+	// AuditSetup records that a machine is about to receive a node's configuration and keys.
+	AuditSetup func(name, address string) error
 	// VerifyToken checks a token for a gateway, and returns nil if it is valid.
 	VerifyToken func(token string) *entity.Error
 	// ServeHTTP passes a gateway's HTTP connection to the API server. It may block until ctx is done.

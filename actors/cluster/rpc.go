@@ -199,6 +199,7 @@ func (g *group) onQuorum(do func(*peer) error) error {
 type leaderRPCs struct {
 	tenants tenantRPCs
 	invite  func(invitationRecord) (struct{}, error)
+	claim   func(setupClaim) (struct{}, error)
 	admit   func(admission) (struct{}, error)
 
 	// These take the ID of a replica set.
@@ -228,6 +229,7 @@ type pendingEventsRequest struct {
 func (a *leaderRPCs) register(n *Node) {
 	a.tenants.register(n)
 	a.invite = inTerm(n, "invite", (*term).invite)
+	a.claim = inTerm(n, "claim_invitation", (*term).claimInvitation)
 	a.admit = inTerm(n, "admit", (*term).admit)
 	a.admitSet = inTermOfSet(n, "admit_set", (*term).admitSet)
 	a.finishRollback = inTermOfSet(n, "finish_rollback", (*term).finishRollback)

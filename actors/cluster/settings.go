@@ -60,7 +60,7 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 func (s Settings) Check() error {
 	var errs []error
 	if s.Name != "" && !validName.MatchString(s.Name) {
-		errs = append(errs, errors.New("cluster.name must be at most 63 letters, digits, dots, hyphens or underscores, starting with a letter or digit"))
+		errs = append(errs, errInvalidName)
 	}
 	if s.Voters != 3 && s.Voters != 5 {
 		errs = append(errs, errors.New("cluster.voters must be 3 or 5; an even number adds no fault tolerance"))
@@ -90,6 +90,8 @@ func (s Settings) Check() error {
 	}
 	return errors.Join(errs...)
 }
+
+var errInvalidName = errors.New("cluster.name must be at most 63 letters, digits, dots, hyphens or underscores, starting with a letter or digit")
 
 func checkAddresses(listen, advertise string) error {
 	if _, _, err := net.SplitHostPort(listen); err != nil {

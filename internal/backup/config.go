@@ -26,7 +26,19 @@ type Config struct {
 	MaxAge time.Duration `toml:"max_age"`
 	// S3 configures a bucket to store backups in, instead of the backup directory.
 	S3 objects.S3Config `toml:"s3"`
+	// Accept confirms that losing the data disk may lose all data: "data-disk" accepts backups on that disk,
+	// and "none" accepts having no backups. Without it, kith doctor fails in both cases. Default: not set.
+	Accept string `toml:"accept"`
 }
+
+// The values of Config.Accept.
+const (
+	AcceptDataDisk = "data-disk"
+	AcceptNone     = "none"
+)
+
+// HasDestination reports whether the operator has named a directory or a bucket.
+func (c Config) HasDestination() bool { return c.Dir != "" || c.S3.Set() }
 
 // maxKeep limits Keep, because listing takes one request per backup. 1,000 is over a month of hourly backups.
 const maxKeep = 1000
@@ -42,6 +54,9 @@ func (c Config) Validate() error {
 	}
 	if c.Keep < 1 || c.Keep > maxKeep {
 		err = errors.Join(err, fmt.Errorf("keep is %d; it must be from 1 to %d", c.Keep, maxKeep))
+	}
+	if c.Accept != "" && c.Accept != AcceptDataDisk && c.Accept != AcceptNone {
+		err = errors.Join(err, fmt.Errorf("accept is %q; it must be %q or %q", c.Accept, AcceptDataDisk, AcceptNone))
 	}
 	if c.MaxAge < time.Hour {
 		err = errors.Join(err, fmt.Errorf("max_age is %v; it must be at least 1h", c.MaxAge))

@@ -18,7 +18,7 @@ import (
 type DoctorCmd struct {
 	AdminFlags
 
-	Checks []string `arg:"" optional:"" enum:"server,tls,proxy,mail,sms,push,relay,keys,backups" help:"Checks to run: ${enum}. Default: all."`
+	Checks []string `arg:"" optional:"" enum:"server,tls,proxy,mail,sms,push,relay,keys,files,backups" help:"Checks to run: ${enum}. Default: all."`
 	Tenant string   `placeholder:"NAME" help:"Tenant whose URL, mail, SMS and push settings to check. Default: the only tenant."`
 	Email  string   `placeholder:"ADDRESS" help:"Also send a test email to this address."`
 	JSON   bool     `name:"json" help:"Print the findings as one line of JSON."`

@@ -33,7 +33,7 @@ func TestDoctor_AcceptsLocalServer(t *testing.T) {
 	wantFindings(t, s, "proxy", "ok proxy")
 	wantFindings(t, s, "relay", "udp accepts calls", "tcp accepts calls")
 	wantFindings(t, s, "keys", "warning keys Save the encryption key")
-	wantFindings(t, s, "backups", "warning backups Backups are not scheduled. Fix:")
+	wantFindings(t, s, "backups", "failed backups Backups are off")
 }
 
 func TestDoctor_ReportsBrokenServices(t *testing.T) {

@@ -11,11 +11,9 @@ import (
 	"net"
 	"net/mail"
 	"os"
-	"os/user"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"text/template"
 
@@ -28,9 +26,6 @@ import (
 	"kith/storage/keyfile"
 	"kith/storage/keyring"
 )
-
-// These match deploy/kith.service.
-const systemConfigFile, systemUser = "/etc/kith/kith.toml", "kith"
 
 //go:embed init.toml.tmpl
 var initTemplate string
@@ -56,14 +51,16 @@ type InitCmd struct {
 
 	MailPassword string `kong:"-"`
 
+	BackupFlags
 	JoinFlags
 }
 
 // Help returns the detailed help for `kith init`.
 func (InitCmd) Help() string {
-	return "Examples:\n\n  sudo kith init\n  kith init --domain chat.example.com --tls auto --profile standard --mail-server none\n" +
+	return "Examples:\n\n  sudo kith init\n  kith init --domain chat.example.com --tls auto --profile standard --mail-server none --backups /mnt/backups/kith\n" +
 		"  sudo kith init --join kith-invitation-…\n\n" +
 		"Asks for each value that has no flag. It never overwrites a file. For a file with all settings, run kith config init.\n\n" +
+		"It tests where backups go. If a script does not choose, backups stay on the data disk, and kith doctor fails.\n\n" +
 		"With --join, it asks nothing. It copies the settings from the inviting node, adds this machine's addresses, and starts the " +
 		"systemd unit. A node also gets the files that the settings name in the configuration's directory, including the encryption key."
 }
@@ -82,7 +79,7 @@ func (c *InitCmd) Execute(in io.Reader, out io.Writer) error {
 	if err := c.checkPaths(); err != nil {
 		return err
 	}
-	if err := c.ask(&prompter{in: bufio.NewScanner(in), out: out}); err != nil {
+	if err := c.ask(&prompter{in: bufio.NewScanner(in), out: out, interactive: isInteractive(in)}); err != nil {
 		return err
 	}
 	if err := c.write(); err != nil {
@@ -102,14 +99,15 @@ func (c *InitCmd) Execute(in io.Reader, out io.Writer) error {
 Wrote %s. Next:
 
   1. Copy %s to a password manager.
-     Without it, the data and all backups are lost.
+     It is in no backup. Without it, the data and all backups are lost.
   2. Point %s to this machine.
      Open port 443 (TCP) and port 3478 (UDP and TCP).%s
   3. Start: %s
   4. Check: kith doctor%s
   5. Sign up at https://%[3]s
   6. Check the profile's privacy promises: kith policy check%[6]s
-`, c.File, c.KeyFile(), c.Domain, proxy, start, flag)
+
+%s`, c.File, c.KeyFile(), c.Domain, proxy, start, flag, c.backupSummary())
 	return err
 }
 
@@ -145,6 +143,7 @@ func (c *InitCmd) ask(p *prompter) error {
 	p.askOptional(&c.Directory, question{"member-directory", "Member directory", "Choose yes for a team, a club or a family, so that users " +
 		"can find each other by name. Everyone who signs up can then list the other users, unless they opt out. With no, users " +
 		"find each other by username or invite link.", "no", oneOf("yes", "no")})
+	c.askBackups(p)
 	return p.err
 }
 
@@ -182,26 +181,18 @@ func (c *InitCmd) write() error {
 	if err := keyfile.Make(c.File, text.Bytes()); err != nil {
 		return err
 	}
-	_, err := config.Load(config.Flags{File: c.File}, nil)
+	cfg, err := config.Load(config.Flags{File: c.File}, nil)
+	if err == nil {
+		err = c.prepareBackups(cfg)
+	}
 	if err == nil {
 		err = keyring.MakeKeyFile(c.KeyFile()) // It keeps an existing key.
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(c.File))
 	}
+	if cfg.Backup.S3.Set() {
+		return c.giveToSystemUser(c.KeyFile(), cfg.Backup.S3.SecretKeyFile)
+	}
 	return c.giveToSystemUser(c.KeyFile())
-}
-
-// giveToSystemUser lets the systemd service read the files that root has created for it.
-func (c *InitCmd) giveToSystemUser(private ...string) error {
-	account, err := user.Lookup(systemUser)
-	if err != nil || os.Geteuid() != 0 || c.File != systemConfigFile {
-		return nil
-	}
-	uid, _ := strconv.Atoi(account.Uid) // IDs are decimal on Unix.
-	gid, _ := strconv.Atoi(account.Gid)
-	for _, path := range private {
-		err = errors.Join(err, os.Lchown(path, uid, gid))
-	}
-	return errors.Join(err, os.Chown(c.File, 0, gid), os.Chmod(c.File, 0o640))
 }

@@ -45,7 +45,7 @@ func (c *InitCmd) checkJoinFlags() error {
 	if c.Join == "" && (c.Name+c.Address+c.PublicAddress != "" || c.Set != nil || c.NoStart) {
 		return usage("--name, --address, --public-address, --set and --no-start require --join")
 	}
-	if c.Join != "" && c.Domain+c.TLS+c.Profile+c.Directory+c.MailServer+c.MailFrom+c.MailUser != "" {
+	if c.Join != "" && c.Domain+c.TLS+c.Profile+c.Directory+c.MailServer+c.MailFrom+c.MailUser+c.Backups+c.s3Flags() != "" {
 		return usage("with --join, the settings come from the cluster; to override one, use --set KEY=VALUE")
 	}
 	return nil
@@ -59,6 +59,11 @@ func (c *InitCmd) join(in io.Reader, out io.Writer) error {
 		}
 	}
 	m := config.Machine{Invitation: c.Join, Name: cmp.Or(c.Name, cluster.DefaultName()), Dir: filepath.Dir(c.File), DataDir: c.DataDir, Set: c.Set}
+	for _, setting := range c.Set { // The invitation is bound to the name.
+		if name, ok := strings.CutPrefix(setting, "cluster.name="); ok {
+			m.Name = name
+		}
+	}
 	setup, inviter, err := requestSetup(context.Background(), cluster.Settings{Name: m.Name, Join: []string{c.Join}})
 	if err != nil {
 		return err
@@ -82,11 +87,17 @@ func (c *InitCmd) join(in io.Reader, out io.Writer) error {
 }
 
 func requestSetup(ctx context.Context, s cluster.Settings) (setup config.Setup, inviter string, err error) {
-	text, inviter, err := cluster.RequestSetup(ctx, s)
+	text, inviter, err := cluster.RequestSetup(ctx, s, describeMachine())
 	if err == nil {
 		err = json.Unmarshal(text, &setup)
 	}
 	return setup, inviter, err
+}
+
+// describeMachine returns a text that is the same for each run on this machine.
+func describeMachine() string {
+	id, _ := os.ReadFile("/etc/machine-id") // Containers have none, but each has its own hostname.
+	return string(id) + cluster.DefaultName()
 }
 
 // ownAddress returns --address, or else this machine's address on the route to the inviting node.
@@ -162,6 +173,11 @@ func (c *InitCmd) writeJoined(text []byte, files map[string][]byte, cfg config.C
 	}
 	if err := cfg.ReadFiles(); err != nil {
 		return err
+	}
+	if !cfg.Cluster.IsGateway() {
+		if err := c.prepareBackupDir(cfg); err != nil {
+			return fmt.Errorf("%w; to use another directory on this node, pass --set backup.dir=DIR", err)
+		}
 	}
 	created = append(created, c.File)
 	if err := makeOrMatch(c.File, text); err != nil {

@@ -5,7 +5,10 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"kith/internal/config"
 )
@@ -19,7 +22,18 @@ type prompter struct {
 	out io.Writer
 	err error
 
-	asked bool // whether any question has been shown
+	interactive bool // whether a person can answer again
+	asked       bool // whether any question has been shown
+}
+
+// isInteractive reports whether in is a terminal.
+func isInteractive(in io.Reader) bool {
+	f, ok := in.(*os.File)
+	if !ok {
+		return false
+	}
+	_, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
+	return err == nil
 }
 
 type question struct {
@@ -43,6 +57,27 @@ func (p *prompter) askOptional(value *string, q question) {
 	}
 }
 
+// askScript asks a question that has no default once. It returns "" for an empty line or the end of the input,
+// because older scripts do not know the question.
+func (p *prompter) askScript(q question) string {
+	p.show(q.help, q.label)
+	p.in.Scan()
+	answer := strings.TrimSpace(p.in.Text())
+	if answer != "" {
+		p.ask(&answer, q)
+	}
+	return answer
+}
+
+func (p *prompter) show(help, label string) {
+	fmt.Fprintf(p.out, "\n%s%s: ", paragraph(help), paletteFor(p.out).paint(bold, label))
+	p.asked = true
+}
+
+func paragraph(text string) string {
+	return strings.Join(config.WrapText(text, promptWidth), "\n") + "\n"
+}
+
 // ask validates *value if its flag is set. Otherwise it repeats the question until the answer is valid.
 func (p *prompter) ask(value *string, q question) {
 	if p.err == nil && *value != "" && !q.valid(*value) {
@@ -52,8 +87,7 @@ func (p *prompter) ask(value *string, q question) {
 		q.label += " [" + q.defaultValue + "]"
 	}
 	for prefix := ""; p.err == nil && *value == ""; prefix = "That is not valid. " {
-		fmt.Fprintf(p.out, "\n%s\n%s: ", strings.Join(config.WrapText(prefix+q.help, promptWidth), "\n"), paletteFor(p.out).paint(bold, q.label))
-		p.asked = true
+		p.show(prefix+q.help, q.label)
 		if !p.in.Scan() {
 			p.err = usage("no answer; pass --" + q.flag)
 		} else if answer := cmp.Or(strings.TrimSpace(p.in.Text()), q.defaultValue); q.valid(answer) {

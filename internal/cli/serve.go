@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -48,6 +49,11 @@ func (c *ServeCmd) Run() error {
 	}
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	log := server.NewLog(cfg.Log)
+	if cfg.Cluster.Listen == "" && len(cfg.Cluster.Join) == 0 { // Check before a new key is created.
+		if err := c.guard(cfg).check(); err != nil {
+			return err
+		}
+	}
 	if stopped, err := awaitKeyring(&cfg, log); stopped || err != nil {
 		return err
 	}
@@ -80,6 +86,10 @@ func (c *ServeCmd) load() (config.Config, error) {
 	return cfg, err
 }
 
+func (c *ServeCmd) guard(cfg config.Config) emptyStartGuard {
+	return emptyStartGuard{cfg, cmp.Or(c.File, os.Getenv("KITH_CONFIG"))}
+}
+
 // notifySystemd reports state to systemd. It is a no-op outside a Type=notify unit.
 func notifySystemd(log *slog.Logger, state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
@@ -91,9 +101,15 @@ func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
 	if err := server.Prepare(context.Background(), cfg, log); err != nil {
 		return err
 	}
+	if err := c.guard(cfg).check(); err != nil { // A node that has joined a cluster has a store by now.
+		return err
+	}
 	n, err := server.New(cfg, log, c.AcceptClock)
 	if err != nil {
 		return err
+	}
+	if err := c.guard(cfg).record(n.StoreID()); err != nil {
+		log.Warn("failed to record the store's ID, so this server may start empty if it loses its data directory", "error", err)
 	}
 	n.Reread = c.load
 	n.ConfigFlags = c.Flags

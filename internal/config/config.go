@@ -79,6 +79,9 @@ type Config struct {
 	Payments Payments `toml:"payments"`
 	// Backup configures the backup schedule, retention and destination.
 	Backup backup.Config `toml:"backup"`
+	// AbandonStores lets a server that has had data start again with an empty data directory. It lists the IDs of
+	// the stores to give up, which the server prints when it refuses to start. Default: none.
+	AbandonStores []string `toml:"abandon_stores"`
 	// Plans are named sets of quotas and other policy values for tenants. See /docs/plans. Default: none.
 	Plans map[string]Plan `toml:"plans"`
 	// Platform configures the developer portal. See /docs/platform.

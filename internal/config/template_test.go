@@ -225,7 +225,7 @@ func normal(c Config) Config {
 		}
 	}
 	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join, &c.LinkPreviews.PrivateHosts, &c.Calls.TURNURLs)
-	none(&c.App.AndroidFingerprints)
+	none(&c.App.AndroidFingerprints, &c.AbandonStores)
 	for name, t := range c.Tenants {
 		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
 		none(&t.Calendar.Holidays, &t.Calendar.Workdays)

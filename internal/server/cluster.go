@@ -52,6 +52,7 @@ func (n *Node) openCluster() error {
 	n.Host = cluster.New(cluster.Config{
 		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: eventListener{n.hub, n},
 		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about, ExportTenant: exportTenant, ExportSetup: n.exportSetup,
+		AuditSetup: n.auditSetup,
 		VerifyToken: func(token string) *entity.Error {
 			_, _, err := n.tokens.Verify(token, netip.Addr{})
 			return err

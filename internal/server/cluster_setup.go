@@ -55,3 +55,8 @@ func (n *Node) exportSetup(forGateway bool) ([]byte, error) {
 	setup.ProbePath = n.proxyProbePath()
 	return json.Marshal(setup)
 }
+
+// auditSetup implements cluster.Config.AuditSetup.
+func (n *Node) auditSetup(name, address string) error {
+	return Operator{n}.record(serverLog, httpapi.OperatorAction{Operator: "invitation", Action: "cluster.keys_sent", Detail: name + " at " + address})
+}

@@ -68,7 +68,7 @@ func (n *Node) Notices() (all []monitor.Notice) {
 			all = append(all, monitor.Notice{What: "Health check “" + check.Name + "” is failing", Why: "Error: " + err.Error() + ".", Page: "log"})
 		}
 	}
-	all = slices.Concat(all, n.intrusionNotices(), n.encryptionNotices(), n.keyReminderNotices(), n.backupNotices(), n.relayNotices())
+	all = slices.Concat(all, n.intrusionNotices(), n.encryptionNotices(), n.keyReminderNotices(), n.destinationNotices(), n.backupNotices(), n.relayNotices())
 	if n.ReloadFailed.Load() {
 		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "The last reload (SIGHUP) failed to apply " +
 			"them. See the log for details.", Page: "configuration"})

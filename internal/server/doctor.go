@@ -9,8 +9,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/dustin/go-humanize"
-
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
 	"kith/internal/doctor"
@@ -44,7 +42,7 @@ func (n *Node) diagnose(_ string, req doctor.Request) (findings, error) {
 		run  func() findings
 	}{
 		{"server", d.checkServer}, {"tls", d.checkTLS}, {"proxy", d.checkProxy}, {"mail", d.checkMail}, {"sms", d.checkSMS},
-		{"push", d.checkPush}, {"relay", d.checkRelay}, {"keys", d.checkKeys}, {"backups", d.checkBackups},
+		{"push", d.checkPush}, {"relay", d.checkRelay}, {"keys", d.checkKeys}, {"files", d.checkFiles}, {"backups", d.checkBackups},
 	}
 	results := make([]findings, len(checks))
 	var running sync.WaitGroup
@@ -98,21 +96,21 @@ func findingsOf(status doctor.Status, notices []monitor.Notice) (all findings) {
 func (d diagnosis) checkServer() findings {
 	lostSets := d.checkSets()
 	for _, check := range d.readinessChecks() {
-		if err := check.Ready(); err != nil && !check.Warns {
+		if err := check.Ready(); err != nil && (!check.Warns || check.Name == "disk") {
 			if check.Name == "cluster" && lostSets != nil {
 				return lostSets
 			}
 			return findings{doctor.Failed.Findingf("The server is not ready: %v.", err).WithFix("Check the log, the disk and kith cluster status.")}
 		}
 	}
-	covered := slices.Concat(d.encryptionNotices(), d.keyReminderNotices(), d.backupNotices(), d.relayNotices())
+	covered := slices.Concat(d.encryptionNotices(), d.keyReminderNotices(), d.backupNotices(), d.destinationNotices(), d.relayNotices())
 	others := slices.DeleteFunc(d.Notices(), func(n monitor.Notice) bool { return slices.Contains(covered, n) || isLostMajority(n) })
 	all := slices.Concat(findings{doctor.OK.Findingf("Version %s is ready.", Version)}, lostSets, findingsOf(doctor.Warning, others))
 	if d.Config.IsHTTPS() && d.Config.SecurityContact == "" {
 		all = append(all, doctor.Skipped.Findingf("No address for security reports is published. To serve %s, set security_contact.", securityTxtPath))
 	}
 	if d.Config.ClusterFolders().IsMember() && d.Config.Cluster.Listen == "" {
-		all = append(all, doctor.Warning.Findingf("If this node loses its data directory, it starts as a new, empty server.").
+		all = append(all, doctor.Warning.Findingf("If this node loses its data directory, it may start as a new, empty server.").
 			WithFix("Add a [cluster] section to its configuration, and restart it. See /docs/cluster."))
 	}
 	return all
@@ -196,24 +194,4 @@ func (d diagnosis) checkKeys() findings {
 		summary.Fix = "Put the data directory on its own volume, or move the key. See /docs/encryption-at-rest."
 	}
 	return slices.Concat(findingsOf(severity, d.encryptionNotices()), findings{summary}, findingsOf(doctor.Warning, d.keyReminderNotices()))
-}
-
-func (d diagnosis) checkBackups() findings {
-	if _, err := d.listBackups(d.ctx); err != nil {
-		return findings{doctor.Failed.Findingf("Cannot %v.", err).WithFix("Check backup.dir or backup.s3.")}
-	}
-	all := findingsOf(doctor.Warning, d.backupNotices())
-	switch last := d.lastBackup(); {
-	case len(all) > 0:
-	case d.backups.schedule == nil:
-		all = append(all, doctor.Warning.Findingf("Backups are not scheduled.").WithFix(`Set backup.schedule = "@daily".`))
-	case last.IsZero():
-		all = append(all, doctor.Warning.Findingf("The first backup has not finished.").WithFix("Wait a minute, or run kith backup."))
-	default:
-		all = append(all, doctor.OK.Findingf("The last backup is from %s.", humanize.RelTime(last, d.Host.Now(), "ago", "ahead")))
-	}
-	if d.backups.Bucket == nil && onSameDisk(d.BackupDir, d.Config.DataDir) {
-		all = append(all, doctor.Warning.Findingf("Backups are on the same disk as the data.").WithFix("Set backup.s3 or backup.dir. See /docs/backups."))
-	}
-	return all
 }

@@ -131,6 +131,7 @@ func (g *Gateway) openListeners() (err error) {
 	}
 	g.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
 		Checks: []httpapi.Check{
+			{Name: "serving", Ready: func() error { return checkAccepting(g.Socket) }},
 			{Name: "cluster", Ready: g.Cluster.Ready},
 			{Name: "sets", Warns: true, Ready: g.Cluster.CheckSets},
 			{Name: "certificate", Warns: true, Ready: g.certs.Warning},

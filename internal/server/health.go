@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/gateway/httpapi"
+	"kith/gateway/socket"
 	"kith/internal/monitor"
 )
 
@@ -17,14 +20,10 @@ const FilesCheck = "files"
 // readinessChecks returns the checks of /readyz.
 func (n *Node) readinessChecks() []httpapi.Check {
 	return append([]httpapi.Check{
-		{Name: "serving", Ready: n.checkRunning},
+		{Name: "serving", Ready: func() error { return cmp.Or(n.checkRunning(), checkAccepting(n.Socket)) }},
 		{Name: "cluster", Ready: func() error { return cmp.Or(n.checkRestored(), n.Host.Ready()) }},
-		{Name: "disk", Ready: func() error {
-			if n.DB.Low() {
-				return errors.New("the disk is nearly full, so writes are rejected")
-			}
-			return nil
-		}},
+		{Name: "disk", Warns: true, Ready: n.checkDisk},
+		{Name: "writes", Ready: n.checkWritesElsewhere},
 		{Name: "store", Warns: true, Ready: n.damage},
 		{Name: "clock", Warns: true, Ready: func() error {
 			if n.Host.ClockOffset() == 0 {
@@ -41,6 +40,34 @@ func (n *Node) readinessChecks() []httpapi.Check {
 		{Name: "stored_tenants", Warns: true, Ready: n.checkStoredTenants},
 		{Name: "codes", Warns: true, Ready: n.SignIn.Warning},
 	}, n.rehearsalChecks()...)
+}
+
+// checkAccepting fails until clients can connect. The internal listener opens before the clients' listeners.
+func checkAccepting(s *socket.Server) error {
+	select {
+	case <-s.Started():
+		return nil
+	default:
+		return errors.New("the server is starting")
+	}
+}
+
+func (n *Node) checkDisk() error {
+	if n.DB.Low() {
+		return errors.New("the disk is nearly full, so writes are rejected")
+	}
+	return nil
+}
+
+// checkWritesElsewhere takes a node with a nearly full disk out of the load balancer only if another node can
+// serve its clients better. Otherwise they would also lose reads, and the deletions that free the space.
+func (n *Node) checkWritesElsewhere() error {
+	if n.DB.Low() && slices.ContainsFunc(n.Host.Status().Nodes, func(peer cluster.NodeStatus) bool {
+		return peer.Name != n.Host.Name() && peer.Running && peer.Ready && !peer.DiskLow
+	}) {
+		return errors.New("the disk is nearly full, so clients should use another node")
+	}
+	return nil
 }
 
 // damage returns an error if the store is known to be damaged.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/cluster"
 	"kith/internal/cli"
 	"kith/internal/config"
 	"kith/internal/server"
@@ -129,6 +130,38 @@ func TestInitJoin_LeavesNothingAfterError(t *testing.T) {
 	}
 	a.Close(t)
 	wantError("c", valid, "cannot reach the node")
+}
+
+func TestInitJoin_GivesKeyToOneMachine(t *testing.T) {
+	t.Parallel()
+	a := startInviter(t)
+	invitation := a.printedInvitations(t, cli.ClusterInviteCmd{})[0]
+	const claimed = "already used by another machine"
+	_, err := initJoin(t.TempDir(), "b", invitation)
+	must(t, err)
+
+	dir := t.TempDir()
+	_, err = initJoin(dir, "c", invitation)
+	servertest.WantError(t, "another name", err, claimed)
+	if left, _ := os.ReadDir(dir); len(left) > 0 {
+		t.Errorf("the second machine has received %s", left[0].Name())
+	}
+	_, _, err = cluster.RequestSetup(t.Context(), cluster.Settings{Name: "b", Join: []string{invitation}}, "another machine")
+	servertest.WantError(t, "another machine", err, claimed)
+	_, err = servertest.StartNode(t, t.TempDir(), "c", "cluster.listen="+servertest.UniqueAddr(), "cluster.join="+invitation)
+	servertest.WantError(t, "joining under another name", err, claimed)
+
+	file, err := initJoin(t.TempDir(), "b", invitation) // The first machine can repeat the command.
+	must(t, err)
+	startConfigured(t, config.Flags{File: file}).awaitReady(t)
+	var log strings.Builder
+	list := cli.AuditListCmd{Limit: 10}
+	list.AdminFlags = a.adminFlags()
+	list.Server = true
+	must(t, list.Execute(&log))
+	if got := regexp.MustCompile(`cluster.keys_sent.* b at 127\.`).FindAllString(log.String(), -1); len(got) != 2 {
+		t.Errorf("the audit log has %d of 2 fetches:\n%s", len(got), &log)
+	}
 }
 
 func TestInitJoin_RejectsExpiredInvitation(t *testing.T) {

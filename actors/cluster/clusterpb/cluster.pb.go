@@ -216,8 +216,10 @@ type JoinRequest struct {
 	Region   string                 `protobuf:"bytes,5,opt,name=region,proto3" json:"region,omitempty"`
 	Secret   []byte                 `protobuf:"bytes,6,opt,name=secret,proto3" json:"secret,omitempty"` // From the invitation.
 	// Set only by a node that has restored a replica set, and will be that set's first member.
-	Backup        string `protobuf:"bytes,7,opt,name=backup,proto3" json:"backup,omitempty"` // The backup's ID.
-	Set           uint32 `protobuf:"varint,8,opt,name=set,proto3" json:"set,omitempty"`
+	Backup string `protobuf:"bytes,7,opt,name=backup,proto3" json:"backup,omitempty"` // The backup's ID.
+	Set    uint32 `protobuf:"varint,8,opt,name=set,proto3" json:"set,omitempty"`
+	// Set only in a request for the configuration. It lets the same machine repeat that request.
+	Machine       []byte `protobuf:"bytes,9,opt,name=machine,proto3" json:"machine,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +308,13 @@ func (x *JoinRequest) GetSet() uint32 {
 		return x.Set
 	}
 	return 0
+}
+
+func (x *JoinRequest) GetMachine() []byte {
+	if x != nil {
+		return x.Machine
+	}
+	return nil
 }
 
 // JoinResponse holds the data that a new node needs besides the store.
@@ -2752,7 +2761,7 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"ShardRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\rR\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\rR\x03end\"\xc1\x01\n" +
+	"\x03end\x18\x02 \x01(\rR\x03end\"\xdb\x01\n" +
 	"\vJoinRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -2761,7 +2770,8 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06region\x18\x05 \x01(\tR\x06region\x12\x16\n" +
 	"\x06secret\x18\x06 \x01(\fR\x06secret\x12\x16\n" +
 	"\x06backup\x18\a \x01(\tR\x06backup\x12\x10\n" +
-	"\x03set\x18\b \x01(\rR\x03set\"\xe3\x01\n" +
+	"\x03set\x18\b \x01(\rR\x03set\x12\x18\n" +
+	"\amachine\x18\t \x01(\fR\amachine\"\xe3\x01\n" +
 	"\fJoinResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\x04R\acluster\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x1c\n" +

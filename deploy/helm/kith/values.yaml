@@ -26,7 +26,7 @@ nodes:
   # Lets the first node create the cluster. Set it only for the first installation. Otherwise, that node
   # creates a second cluster if it loses its disk while the other nodes are down.
   founder: false
-  # The nodes' kith.toml: tenants, backups, tracing and so on. The chart's own settings override it.
+  # The nodes' kith.toml: tenants, tracing and so on. The chart's own settings override it.
   config: ""
   # The replica sets, each a StatefulSet. To split a set, add an entry with the ID of the new set and the ID of
   # the set that it comes from, such as {id: 32, from: 0}. Never remove an entry after its split.
@@ -51,6 +51,19 @@ nodes:
   # More volumes, and their mounts in Kith's container.
   extraVolumes: []
   extraVolumeMounts: []
+
+# Where backups go. Without a bucket or a value for accept, kith doctor fails and the console warns.
+backup:
+  # The endpoint of an S3 service, such as https://s3.eu-central-1.amazonaws.com. With it, set bucket and accessKey,
+  # and add the secret key to the nodes' secret as "backup".
+  url: ""
+  bucket: ""
+  prefix: ""
+  # Default: the region in an AWS endpoint, or else us-east-1.
+  region: ""
+  accessKey: ""
+  # Without a bucket: data-disk keeps daily backups on the nodes' own volumes, and none keeps no backups.
+  accept: ""
 
 calls:
   # Runs a call relay on each node, at port 3478 of its machine.

@@ -223,6 +223,35 @@ func TestChart_AppliesOptions(t *testing.T) {
 	}
 }
 
+func TestChart_ConfiguresBackups(t *testing.T) {
+	for want, backup := range map[string]map[string]any{
+		"":                                 {},
+		"ACCEPT=none":                      {"accept": "none"},
+		"ACCEPT=data-disk SCHEDULE=@daily": {"accept": "data-disk"},
+		"S3__URL=https://s3.example.com S3__BUCKET=chat S3__PREFIX= S3__REGION= S3__ACCESS_KEY=id S3__SECRET_KEY_FILE=/run/kith/backup": {
+			"url": "https://s3.example.com", "bucket": "chat", "accessKey": "id",
+		},
+	} {
+		values := chartValues(t)
+		maps.Copy(values["backup"].(map[string]any), backup)
+		var m manifests
+		decode(t, values, "nodes.yaml", new(core.ConfigMap), &m.clients, &m.peers, &m.budget, &m.nodes)
+		pod := m.nodes.Spec.Template.Spec
+		var got []string
+		for _, v := range pod.Containers[0].Env {
+			if name, ok := strings.CutPrefix(v.Name, "KITH_BACKUP__"); ok {
+				got = append(got, name+"="+v.Value)
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("backup settings = %q, want %q", got, want)
+		}
+		if command := pod.InitContainers[0].Command; slices.Contains(command, "/secret/backup") != (backup["url"] != nil) {
+			t.Errorf("with %v, the secrets are copied with %q", backup, command)
+		}
+	}
+}
+
 func TestChart_SchemaListsExactlyTheValues(t *testing.T) {
 	type schema struct {
 		AdditionalProperties *bool

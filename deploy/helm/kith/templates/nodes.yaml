@@ -72,7 +72,7 @@ spec:
         # Copy the secrets, because mounted secrets belong to root and Kith requires files that only its own user can read.
         - name: secrets
           {{- template "kith.container" . }}
-          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, {{ if .Values.nodes.s3Secret }}/secret/s3, {{ end }}{{ range .Values.nodes.secretFiles }}/secret/{{ . }}, {{ end }}/run/kith/]
+          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, {{ if .Values.backup.url }}/secret/backup, {{ end }}{{ if .Values.nodes.s3Secret }}/secret/s3, {{ end }}{{ range .Values.nodes.secretFiles }}/secret/{{ . }}, {{ end }}/run/kith/]
           volumeMounts:
             - {name: secret, mountPath: /secret}
             - {name: private, mountPath: /run/kith}
@@ -96,6 +96,7 @@ spec:
             {{- if .Values.nodes.founder }}
             - {name: KITH_CLUSTER__FOUNDER, value: "{{ $name }}-0"}
             {{- end }}
+            {{- template "kith.backup" .Values.backup }}
             {{- if .Values.calls.relay }}
             - {name: KITH_CALLS__LISTEN, value: ":3478"}
             {{- if .Values.calls.domain }}
