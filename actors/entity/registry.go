@@ -39,6 +39,8 @@ type Registry struct {
 	stores      Stores             // nil if one store has all shards
 	reportLoop  func(stack string) // nil outside tests
 	Mutant      mutant.Switch      // query mutant for tests; set before the first call
+
+	sessionCutoff int64 // see SessionCutoff
 }
 
 // WithSecret returns a copy of r that uses a store's secret.

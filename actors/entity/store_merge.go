@@ -18,13 +18,15 @@ type StorePart struct {
 // MergeStores passes the rows of a single server's store to put. The parts must be snapshots of the same
 // instant, and must own each shard once. A row is valid only until put returns.
 //
-// Entities keep their rows, and the new store continues from the highest revision. Cluster state is dropped.
+// Entities keep their rows, and the new store continues from the highest revision. Cluster state is dropped,
+// except for the earliest session cutoff, which revokes no session that a part has accepted.
+//
 // Unhandled events move to a new journal, which all consumers read from its start. A consumer can therefore
 // receive an event again if another consumer had not yet handled it.
 func (r *Registry) MergeStores(parts []StorePart, put func(Write) error) error {
 	m := storeMerger{reg: r, put: put, consumers: map[string]*Progress{}, tenants: map[string]*pb.TenantNumber{}}
 	for _, p := range parts {
-		if err := errors.Join(m.addCommit(p), readTenants(p.Rows, m.addTenant), m.copyShards(p)); err != nil {
+		if err := errors.Join(m.addCommit(p), m.addSessionCutoff(p), readTenants(p.Rows, m.addTenant), m.copyShards(p)); err != nil {
 			return err
 		}
 	}
@@ -43,6 +45,11 @@ func (r *Registry) MergeStores(parts []StorePart, put func(Write) error) error {
 			return err
 		}
 	}
+	if m.sessionCutoff != 0 {
+		if err := put(SessionCutoffRow(m.sessionCutoff, 0)); err != nil {
+			return err
+		}
+	}
 	return put(RevisionRow(m.revision, m.meta))
 }
 
@@ -55,6 +62,16 @@ type storeMerger struct {
 	meta      CommitMeta // of the part with the latest time
 	consumers map[string]*Progress
 	tenants   map[string]*pb.TenantNumber
+
+	sessionCutoff int64
+}
+
+func (m *storeMerger) addSessionCutoff(p StorePart) error {
+	cutoff, _, err := ReadSessionCutoff(p.Rows)
+	if cutoff != 0 && (m.sessionCutoff == 0 || cutoff < m.sessionCutoff) {
+		m.sessionCutoff = cutoff
+	}
+	return err
 }
 
 func (m *storeMerger) addCommit(p StorePart) error {

@@ -994,9 +994,12 @@ type Device struct {
 	City     string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // The city in which the device signed in, if known.
 	// True if the device exceeds a device limit. It evicts another device only when it connects after
 	// becoming trusted.
-	Extra         bool   `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
-	NetworkType   string `protobuf:"bytes,11,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
-	Carrier       string `protobuf:"bytes,12,opt,name=carrier,proto3" json:"carrier,omitempty"`                            // The mobile carrier, as reported by the app.
+	Extra       bool   `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
+	NetworkType string `protobuf:"bytes,11,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier     string `protobuf:"bytes,12,opt,name=carrier,proto3" json:"carrier,omitempty"`                            // The mobile carrier, as reported by the app.
+	// The store's session cutoff when the device last connected or signed in. An earlier one means that a restore has
+	// ended its session.
+	SessionCutoff int64 `protobuf:"varint,13,opt,name=session_cutoff,json=sessionCutoff,proto3" json:"session_cutoff,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1113,6 +1116,13 @@ func (x *Device) GetCarrier() string {
 		return x.Carrier
 	}
 	return ""
+}
+
+func (x *Device) GetSessionCutoff() int64 {
+	if x != nil {
+		return x.SessionCutoff
+	}
+	return 0
 }
 
 // A Login identifies a device's current refresh token. The token cannot be derived from it.
@@ -1373,7 +1383,7 @@ const file_actors_feature_identity_devices_devices_proto_rawDesc = "" +
 	"\ftoken_reused\x18\x05 \x01(\bR\vtokenReused:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xa4\x03\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xd1\x03\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1387,7 +1397,8 @@ const file_actors_feature_identity_devices_devices_proto_rawDesc = "" +
 	"\x05extra\x18\n" +
 	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra\x12!\n" +
 	"\fnetwork_type\x18\v \x01(\tR\vnetworkType\x12\x18\n" +
-	"\acarrier\x18\f \x01(\tR\acarrier:\\\x9a\xb5\x18X\b)\x1a to show where you’re signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
+	"\acarrier\x18\f \x01(\tR\acarrier\x12+\n" +
+	"\x0esession_cutoff\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\rsessionCutoff:\\\x9a\xb5\x18X\b)\x1a to show where you’re signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
 	"device_ttlr\fconnected_at\"\x87\x01\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +

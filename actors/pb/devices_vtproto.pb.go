@@ -339,6 +339,7 @@ func (m *Device) CloneVT() *Device {
 	r.Extra = m.Extra
 	r.NetworkType = m.NetworkType
 	r.Carrier = m.Carrier
+	r.SessionCutoff = m.SessionCutoff
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1267,6 +1268,11 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.SessionCutoff != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SessionCutoff))
+		i--
+		dAtA[i] = 0x68
+	}
 	if len(m.Carrier) > 0 {
 		i -= len(m.Carrier)
 		copy(dAtA[i:], m.Carrier)
@@ -1888,6 +1894,9 @@ func (m *Device) SizeVT() (n int) {
 	l = len(m.Carrier)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.SessionCutoff != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.SessionCutoff))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4280,6 +4289,25 @@ func (m *Device) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Carrier = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SessionCutoff", wireType)
+			}
+			m.SessionCutoff = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SessionCutoff |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

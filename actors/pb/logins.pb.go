@@ -180,6 +180,7 @@ type Ticket struct {
 	Rotations     uint64                 `protobuf:"varint,6,opt,name=rotations,proto3" json:"rotations,omitempty"`
 	Notes         []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"` // Extra data, whose meaning depends on `use`.
 	LongCode      bool                   `protobuf:"varint,8,opt,name=long_code,json=longCode,proto3" json:"long_code,omitempty"`
+	SessionCutoff int64                  `protobuf:"varint,9,opt,name=session_cutoff,json=sessionCutoff,proto3" json:"session_cutoff,omitempty"` // For REFRESH, as in SignInDeviceResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -268,6 +269,13 @@ func (x *Ticket) GetLongCode() bool {
 		return x.LongCode
 	}
 	return false
+}
+
+func (x *Ticket) GetSessionCutoff() int64 {
+	if x != nil {
+		return x.SessionCutoff
+	}
+	return 0
 }
 
 type BeginAttemptRequest struct {
@@ -1573,6 +1581,7 @@ type SignInDeviceResponse struct {
 	Created       bool                   `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"`
 	SecondFactor  *SecondFactor          `protobuf:"bytes,3,opt,name=second_factor,json=secondFactor,proto3" json:"second_factor,omitempty"`
 	Dormant       bool                   `protobuf:"varint,4,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	SessionCutoff int64                  `protobuf:"varint,5,opt,name=session_cutoff,json=sessionCutoff,proto3" json:"session_cutoff,omitempty"` // The session cutoff of the user's store, in Unix seconds, or 0.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1635,12 +1644,20 @@ func (x *SignInDeviceResponse) GetDormant() bool {
 	return false
 }
 
+func (x *SignInDeviceResponse) GetSessionCutoff() int64 {
+	if x != nil {
+		return x.SessionCutoff
+	}
+	return 0
+}
+
 type RotateRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Login         uint64                 `protobuf:"fixed64,1,opt,name=login,proto3" json:"login,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
-	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`    // A hash of the request id.
-	Elsewhere     bool                   `protobuf:"varint,4,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"` // True if the token was sent by a device other than the one it was issued to.
+	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`                                 // A hash of the request id.
+	Elsewhere     bool                   `protobuf:"varint,4,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"`                              // True if the token was sent by a device other than the one it was issued to.
+	SessionCutoff int64                  `protobuf:"varint,5,opt,name=session_cutoff,json=sessionCutoff,proto3" json:"session_cutoff,omitempty"` // From the SignInDeviceResponse that started the session.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1701,6 +1718,13 @@ func (x *RotateRequest) GetElsewhere() bool {
 		return x.Elsewhere
 	}
 	return false
+}
+
+func (x *RotateRequest) GetSessionCutoff() int64 {
+	if x != nil {
+		return x.SessionCutoff
+	}
+	return 0
 }
 
 type RotateResponse struct {
@@ -3612,7 +3636,7 @@ const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"wrongTries\x12 \n" +
 	"\fnew_sim_card\x18\x04 \x01(\bR\n" +
 	"newSimCard\x12'\n" +
-	"\x0fencrypted_email\x187 \x01(\tR\x0eencryptedEmail\"\x85\x03\n" +
+	"\x0fencrypted_email\x187 \x01(\tR\x0eencryptedEmail\"\xac\x03\n" +
 	"\x06Ticket\x12%\n" +
 	"\x03use\x18\x01 \x01(\x0e2\x13.kith.v1.Ticket.UseR\x03use\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x14\n" +
@@ -3621,7 +3645,8 @@ const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x1c\n" +
 	"\trotations\x18\x06 \x01(\x04R\trotations\x12\x14\n" +
 	"\x05notes\x18\a \x03(\tR\x05notes\x12\x1b\n" +
-	"\tlong_code\x18\b \x01(\bR\blongCode\"\x8b\x01\n" +
+	"\tlong_code\x18\b \x01(\bR\blongCode\x12%\n" +
+	"\x0esession_cutoff\x18\t \x01(\x03R\rsessionCutoff\"\x8b\x01\n" +
 	"\x03Use\x12\x13\n" +
 	"\x0fUSE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04CODE\x10\x01\x12\v\n" +
@@ -3717,17 +3742,19 @@ const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"\x06Region\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x03R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x03R\tlongitude\x12\x1b\n" +
-	"\tradius_km\x18\x03 \x01(\rR\bradiusKm\"\xa3\x01\n" +
+	"\tradius_km\x18\x03 \x01(\rR\bradiusKm\"\xca\x01\n" +
 	"\x14SignInDeviceResponse\x12\x1b\n" +
 	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12:\n" +
 	"\rsecond_factor\x18\x03 \x01(\v2\x15.kith.v1.SecondFactorR\fsecondFactor\x12\x18\n" +
-	"\adormant\x18\x04 \x01(\bR\adormant\"{\n" +
+	"\adormant\x18\x04 \x01(\bR\adormant\x12%\n" +
+	"\x0esession_cutoff\x18\x05 \x01(\x03R\rsessionCutoff\"\xa2\x01\n" +
 	"\rRotateRequest\x12\x14\n" +
 	"\x05login\x18\x01 \x01(\x06R\x05login\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x1c\n" +
-	"\telsewhere\x18\x04 \x01(\bR\telsewhere\"-\n" +
+	"\telsewhere\x18\x04 \x01(\bR\telsewhere\x12%\n" +
+	"\x0esession_cutoff\x18\x05 \x01(\x03R\rsessionCutoff\"-\n" +
 	"\x0eRotateResponse\x12\x1b\n" +
 	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\"]\n" +
 	"\x13ConfirmLoginRequest\x12.\n" +

@@ -31,6 +31,7 @@ const (
 	AccountNoticeRequest_SUBSCRIPTION_REFUND AccountNoticeRequest_Kind = 4 // The server has canceled a subscription. `returned` can be zero.
 	AccountNoticeRequest_PURCHASE_REFUND     AccountNoticeRequest_Kind = 5
 	AccountNoticeRequest_UNSENT              AccountNoticeRequest_Kind = 6 // The message that the user scheduled for `at` was not sent.
+	AccountNoticeRequest_RESTORE             AccountNoticeRequest_Kind = 7 // A restore has undone all changes after `at`.
 )
 
 // Enum value maps for AccountNoticeRequest_Kind.
@@ -43,6 +44,7 @@ var (
 		4: "SUBSCRIPTION_REFUND",
 		5: "PURCHASE_REFUND",
 		6: "UNSENT",
+		7: "RESTORE",
 	}
 	AccountNoticeRequest_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":    0,
@@ -52,6 +54,7 @@ var (
 		"SUBSCRIPTION_REFUND": 4,
 		"PURCHASE_REFUND":     5,
 		"UNSENT":              6,
+		"RESTORE":             7,
 	}
 )
 
@@ -79,7 +82,7 @@ func (x AccountNoticeRequest_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AccountNoticeRequest_Kind.Descriptor instead.
 func (AccountNoticeRequest_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27, 0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28, 0}
 }
 
 type ServiceMessage_Category int32
@@ -140,7 +143,7 @@ func (x ServiceMessage_Category) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ServiceMessage_Category.Descriptor instead.
 func (ServiceMessage_Category) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type ServiceMessage_State int32
@@ -192,7 +195,7 @@ func (x ServiceMessage_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ServiceMessage_State.Descriptor instead.
 func (ServiceMessage_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 1}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37, 1}
 }
 
 // A ServiceAudience selects the recipients of a message. Set exactly one field.
@@ -1094,6 +1097,50 @@ func (x *PublishIncidentRequest) GetNotice() *IncidentNotice {
 	return nil
 }
 
+type AnnounceRestoreRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RestoredTo    int64                  `protobuf:"varint,1,opt,name=restored_to,json=restoredTo,proto3" json:"restored_to,omitempty"` // The time of the restored state, in Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnnounceRestoreRequest) Reset() {
+	*x = AnnounceRestoreRequest{}
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnnounceRestoreRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnnounceRestoreRequest) ProtoMessage() {}
+
+func (x *AnnounceRestoreRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnnounceRestoreRequest.ProtoReflect.Descriptor instead.
+func (*AnnounceRestoreRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *AnnounceRestoreRequest) GetRestoredTo() int64 {
+	if x != nil {
+		return x.RestoredTo
+	}
+	return 0
+}
+
 type ListIncidentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1103,7 +1150,7 @@ type ListIncidentsRequest struct {
 
 func (x *ListIncidentsRequest) Reset() {
 	*x = ListIncidentsRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1162,7 @@ func (x *ListIncidentsRequest) String() string {
 func (*ListIncidentsRequest) ProtoMessage() {}
 
 func (x *ListIncidentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1175,7 @@ func (x *ListIncidentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIncidentsRequest.ProtoReflect.Descriptor instead.
 func (*ListIncidentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListIncidentsRequest) GetCursor() string {
@@ -1148,7 +1195,7 @@ type ListIncidentsResponse struct {
 
 func (x *ListIncidentsResponse) Reset() {
 	*x = ListIncidentsResponse{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1207,7 @@ func (x *ListIncidentsResponse) String() string {
 func (*ListIncidentsResponse) ProtoMessage() {}
 
 func (x *ListIncidentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1220,7 @@ func (x *ListIncidentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIncidentsResponse.ProtoReflect.Descriptor instead.
 func (*ListIncidentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListIncidentsResponse) GetIncidents() []*PublicIncident {
@@ -1201,7 +1248,7 @@ type SendServiceBatchRequest struct {
 
 func (x *SendServiceBatchRequest) Reset() {
 	*x = SendServiceBatchRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1213,7 +1260,7 @@ func (x *SendServiceBatchRequest) String() string {
 func (*SendServiceBatchRequest) ProtoMessage() {}
 
 func (x *SendServiceBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1226,7 +1273,7 @@ func (x *SendServiceBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendServiceBatchRequest.ProtoReflect.Descriptor instead.
 func (*SendServiceBatchRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SendServiceBatchRequest) GetId() uint64 {
@@ -1259,7 +1306,7 @@ type ExpireServiceMessageRequest struct {
 
 func (x *ExpireServiceMessageRequest) Reset() {
 	*x = ExpireServiceMessageRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1318,7 @@ func (x *ExpireServiceMessageRequest) String() string {
 func (*ExpireServiceMessageRequest) ProtoMessage() {}
 
 func (x *ExpireServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1331,7 @@ func (x *ExpireServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*ExpireServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExpireServiceMessageRequest) GetId() uint64 {
@@ -1304,7 +1351,7 @@ type ScanUsersRequest struct {
 
 func (x *ScanUsersRequest) Reset() {
 	*x = ScanUsersRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1363,7 @@ func (x *ScanUsersRequest) String() string {
 func (*ScanUsersRequest) ProtoMessage() {}
 
 func (x *ScanUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1376,7 @@ func (x *ScanUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanUsersRequest.ProtoReflect.Descriptor instead.
 func (*ScanUsersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ScanUsersRequest) GetFrom() uint64 {
@@ -1356,7 +1403,7 @@ type ScanUsersResponse struct {
 
 func (x *ScanUsersResponse) Reset() {
 	*x = ScanUsersResponse{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1415,7 @@ func (x *ScanUsersResponse) String() string {
 func (*ScanUsersResponse) ProtoMessage() {}
 
 func (x *ScanUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1428,7 @@ func (x *ScanUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanUsersResponse.ProtoReflect.Descriptor instead.
 func (*ScanUsersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ScanUsersResponse) GetUsers() []uint64 {
@@ -1409,7 +1456,7 @@ type ServiceRecipientRequest struct {
 
 func (x *ServiceRecipientRequest) Reset() {
 	*x = ServiceRecipientRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1421,7 +1468,7 @@ func (x *ServiceRecipientRequest) String() string {
 func (*ServiceRecipientRequest) ProtoMessage() {}
 
 func (x *ServiceRecipientRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1434,7 +1481,7 @@ func (x *ServiceRecipientRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceRecipientRequest.ProtoReflect.Descriptor instead.
 func (*ServiceRecipientRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ServiceRecipientRequest) GetUser() uint64 {
@@ -1469,7 +1516,7 @@ type ServiceRecipientResponse struct {
 
 func (x *ServiceRecipientResponse) Reset() {
 	*x = ServiceRecipientResponse{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1481,7 +1528,7 @@ func (x *ServiceRecipientResponse) String() string {
 func (*ServiceRecipientResponse) ProtoMessage() {}
 
 func (x *ServiceRecipientResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1494,7 +1541,7 @@ func (x *ServiceRecipientResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceRecipientResponse.ProtoReflect.Descriptor instead.
 func (*ServiceRecipientResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ServiceRecipientResponse) GetUserId() string {
@@ -1531,7 +1578,7 @@ type DeliverServiceMessageRequest struct {
 
 func (x *DeliverServiceMessageRequest) Reset() {
 	*x = DeliverServiceMessageRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1590,7 @@ func (x *DeliverServiceMessageRequest) String() string {
 func (*DeliverServiceMessageRequest) ProtoMessage() {}
 
 func (x *DeliverServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1603,7 @@ func (x *DeliverServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*DeliverServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeliverServiceMessageRequest) GetId() uint64 {
@@ -1610,7 +1657,7 @@ type AccountNoticeRequest struct {
 
 func (x *AccountNoticeRequest) Reset() {
 	*x = AccountNoticeRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1669,7 @@ func (x *AccountNoticeRequest) String() string {
 func (*AccountNoticeRequest) ProtoMessage() {}
 
 func (x *AccountNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1682,7 @@ func (x *AccountNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountNoticeRequest.ProtoReflect.Descriptor instead.
 func (*AccountNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AccountNoticeRequest) GetKind() AccountNoticeRequest_Kind {
@@ -1698,7 +1745,7 @@ type StoreSecurityNoticeRequest struct {
 
 func (x *StoreSecurityNoticeRequest) Reset() {
 	*x = StoreSecurityNoticeRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1710,7 +1757,7 @@ func (x *StoreSecurityNoticeRequest) String() string {
 func (*StoreSecurityNoticeRequest) ProtoMessage() {}
 
 func (x *StoreSecurityNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1723,7 +1770,7 @@ func (x *StoreSecurityNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreSecurityNoticeRequest.ProtoReflect.Descriptor instead.
 func (*StoreSecurityNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StoreSecurityNoticeRequest) GetId() uint64 {
@@ -1757,7 +1804,7 @@ type PendingEmailRequest struct {
 
 func (x *PendingEmailRequest) Reset() {
 	*x = PendingEmailRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[29]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1816,7 @@ func (x *PendingEmailRequest) String() string {
 func (*PendingEmailRequest) ProtoMessage() {}
 
 func (x *PendingEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[29]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1829,7 @@ func (x *PendingEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEmailRequest.ProtoReflect.Descriptor instead.
 func (*PendingEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PendingEmailRequest) GetUser() uint64 {
@@ -1809,7 +1856,7 @@ type PendingEmailResponse struct {
 
 func (x *PendingEmailResponse) Reset() {
 	*x = PendingEmailResponse{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[30]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +1868,7 @@ func (x *PendingEmailResponse) String() string {
 func (*PendingEmailResponse) ProtoMessage() {}
 
 func (x *PendingEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[30]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +1881,7 @@ func (x *PendingEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEmailResponse.ProtoReflect.Descriptor instead.
 func (*PendingEmailResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PendingEmailResponse) GetNotice() *SecurityNotice {
@@ -1862,7 +1909,7 @@ type FinishEmailRequest struct {
 
 func (x *FinishEmailRequest) Reset() {
 	*x = FinishEmailRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[31]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1921,7 @@ func (x *FinishEmailRequest) String() string {
 func (*FinishEmailRequest) ProtoMessage() {}
 
 func (x *FinishEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[31]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +1934,7 @@ func (x *FinishEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishEmailRequest.ProtoReflect.Descriptor instead.
 func (*FinishEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FinishEmailRequest) GetUser() uint64 {
@@ -1921,7 +1968,7 @@ type CountEmailRequest struct {
 
 func (x *CountEmailRequest) Reset() {
 	*x = CountEmailRequest{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[32]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +1980,7 @@ func (x *CountEmailRequest) String() string {
 func (*CountEmailRequest) ProtoMessage() {}
 
 func (x *CountEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[32]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +1993,7 @@ func (x *CountEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountEmailRequest.ProtoReflect.Descriptor instead.
 func (*CountEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CountEmailRequest) GetId() uint64 {
@@ -1975,7 +2022,7 @@ type IncidentPublished struct {
 
 func (x *IncidentPublished) Reset() {
 	*x = IncidentPublished{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[33]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2034,7 @@ func (x *IncidentPublished) String() string {
 func (*IncidentPublished) ProtoMessage() {}
 
 func (x *IncidentPublished) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[33]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2047,7 @@ func (x *IncidentPublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncidentPublished.ProtoReflect.Descriptor instead.
 func (*IncidentPublished) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *IncidentPublished) GetCaseId() uint64 {
@@ -2033,7 +2080,7 @@ type ServiceSettingsChanged struct {
 
 func (x *ServiceSettingsChanged) Reset() {
 	*x = ServiceSettingsChanged{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[34]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2045,7 +2092,7 @@ func (x *ServiceSettingsChanged) String() string {
 func (*ServiceSettingsChanged) ProtoMessage() {}
 
 func (x *ServiceSettingsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[34]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2058,7 +2105,7 @@ func (x *ServiceSettingsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceSettingsChanged.ProtoReflect.Descriptor instead.
 func (*ServiceSettingsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35}
 }
 
 // SecurityEmailDue makes the server email a security notice. Clients can ignore it.
@@ -2071,7 +2118,7 @@ type SecurityEmailDue struct {
 
 func (x *SecurityEmailDue) Reset() {
 	*x = SecurityEmailDue{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[35]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2130,7 @@ func (x *SecurityEmailDue) String() string {
 func (*SecurityEmailDue) ProtoMessage() {}
 
 func (x *SecurityEmailDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[35]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2143,7 @@ func (x *SecurityEmailDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityEmailDue.ProtoReflect.Descriptor instead.
 func (*SecurityEmailDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SecurityEmailDue) GetId() uint64 {
@@ -2114,26 +2161,29 @@ type ServiceMessage struct {
 	State    ServiceMessage_State    `protobuf:"varint,3,opt,name=state,proto3,enum=kith.v1.ServiceMessage_State" json:"state,omitempty"`
 	// The message, whose first line is its title. A message to a list may be personal, so it is removed from this
 	// record when the delivery ends.
-	Text          *Text  `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	DryRun        bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Listed        uint32 `protobuf:"varint,6,opt,name=listed,proto3" json:"listed,omitempty"`                        // The number of distinct `user_ids`, or 0 for other audiences.
-	ExistedAt     int64  `protobuf:"varint,7,opt,name=existed_at,json=existedAt,proto3" json:"existed_at,omitempty"` // Accounts that were created later are excluded.
-	StartedAt     int64  `protobuf:"varint,8,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
-	FinishedAt    int64  `protobuf:"varint,9,opt,name=finished_at,json=finishedAt,proto3" json:"finished_at,omitempty"`
-	Percent       uint32 `protobuf:"varint,10,opt,name=percent,proto3" json:"percent,omitempty"`                               // An estimate of the progress, from 0 to 100.
-	Recipients    uint32 `protobuf:"varint,11,opt,name=recipients,proto3" json:"recipients,omitempty"`                         // The number of recipients so far.
-	OptedOut      uint32 `protobuf:"varint,12,opt,name=opted_out,json=optedOut,proto3" json:"opted_out,omitempty"`             // Users who were skipped because of their survey setting or missing consent.
-	Unreadable    uint32 `protobuf:"varint,13,opt,name=unreadable,proto3" json:"unreadable,omitempty"`                         // Users who were skipped because their data is damaged. Run `kith verify`.
-	Emails        uint32 `protobuf:"varint,14,opt,name=emails,proto3" json:"emails,omitempty"`                                 // Recipients who also get an email.
-	EmailsSent    uint32 `protobuf:"varint,15,opt,name=emails_sent,json=emailsSent,proto3" json:"emails_sent,omitempty"`       // Emails that the mail server has accepted.
-	EmailsFailed  uint32 `protobuf:"varint,16,opt,name=emails_failed,json=emailsFailed,proto3" json:"emails_failed,omitempty"` // Emails that cannot be delivered, and are not retried.
+	Text         *Text  `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	DryRun       bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Listed       uint32 `protobuf:"varint,6,opt,name=listed,proto3" json:"listed,omitempty"`                        // The number of distinct `user_ids`, or 0 for other audiences.
+	ExistedAt    int64  `protobuf:"varint,7,opt,name=existed_at,json=existedAt,proto3" json:"existed_at,omitempty"` // Accounts that were created later are excluded.
+	StartedAt    int64  `protobuf:"varint,8,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
+	FinishedAt   int64  `protobuf:"varint,9,opt,name=finished_at,json=finishedAt,proto3" json:"finished_at,omitempty"`
+	Percent      uint32 `protobuf:"varint,10,opt,name=percent,proto3" json:"percent,omitempty"`                               // An estimate of the progress, from 0 to 100.
+	Recipients   uint32 `protobuf:"varint,11,opt,name=recipients,proto3" json:"recipients,omitempty"`                         // The number of recipients so far.
+	OptedOut     uint32 `protobuf:"varint,12,opt,name=opted_out,json=optedOut,proto3" json:"opted_out,omitempty"`             // Users who were skipped because of their survey setting or missing consent.
+	Unreadable   uint32 `protobuf:"varint,13,opt,name=unreadable,proto3" json:"unreadable,omitempty"`                         // Users who were skipped because their data is damaged. Run `kith verify`.
+	Emails       uint32 `protobuf:"varint,14,opt,name=emails,proto3" json:"emails,omitempty"`                                 // Recipients who also get an email.
+	EmailsSent   uint32 `protobuf:"varint,15,opt,name=emails_sent,json=emailsSent,proto3" json:"emails_sent,omitempty"`       // Emails that the mail server has accepted.
+	EmailsFailed uint32 `protobuf:"varint,16,opt,name=emails_failed,json=emailsFailed,proto3" json:"emails_failed,omitempty"` // Emails that cannot be delivered, and are not retried.
+	// Set if the server sent this message after a restore that undid all changes since this time. Each user gets the text
+	// in their own language, and emails are not counted.
+	RestoredTo    int64 `protobuf:"varint,17,opt,name=restored_to,json=restoredTo,proto3" json:"restored_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ServiceMessage) Reset() {
 	*x = ServiceMessage{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[36]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2195,7 @@ func (x *ServiceMessage) String() string {
 func (*ServiceMessage) ProtoMessage() {}
 
 func (x *ServiceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[36]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2208,7 @@ func (x *ServiceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessage.ProtoReflect.Descriptor instead.
 func (*ServiceMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ServiceMessage) GetId() uint64 {
@@ -2273,18 +2323,26 @@ func (x *ServiceMessage) GetEmailsFailed() uint32 {
 	return 0
 }
 
+func (x *ServiceMessage) GetRestoredTo() int64 {
+	if x != nil {
+		return x.RestoredTo
+	}
+	return 0
+}
+
 // ServiceMessageCounters numbers a tenant's service messages and counts the active deliveries.
 type ServiceMessageCounters struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LastId        uint64                 `protobuf:"varint,1,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
-	Active        uint32                 `protobuf:"varint,2,opt,name=active,proto3" json:"active,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	LastId               uint64                 `protobuf:"varint,1,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
+	Active               uint32                 `protobuf:"varint,2,opt,name=active,proto3" json:"active,omitempty"`
+	AnnouncedIncarnation uint64                 `protobuf:"fixed64,3,opt,name=announced_incarnation,json=announcedIncarnation,proto3" json:"announced_incarnation,omitempty"` // The store's incarnation at the last AnnounceRestore.
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ServiceMessageCounters) Reset() {
 	*x = ServiceMessageCounters{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[37]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2354,7 @@ func (x *ServiceMessageCounters) String() string {
 func (*ServiceMessageCounters) ProtoMessage() {}
 
 func (x *ServiceMessageCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[37]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2367,7 @@ func (x *ServiceMessageCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessageCounters.ProtoReflect.Descriptor instead.
 func (*ServiceMessageCounters) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ServiceMessageCounters) GetLastId() uint64 {
@@ -2326,6 +2384,13 @@ func (x *ServiceMessageCounters) GetActive() uint32 {
 	return 0
 }
 
+func (x *ServiceMessageCounters) GetAnnouncedIncarnation() uint64 {
+	if x != nil {
+		return x.AnnouncedIncarnation
+	}
+	return 0
+}
+
 // A PublicIncident is a notice on the tenant's public incident page.
 type PublicIncident struct {
 	state         protoimpl.MessageState    `protogen:"open.v1"`
@@ -2338,7 +2403,7 @@ type PublicIncident struct {
 
 func (x *PublicIncident) Reset() {
 	*x = PublicIncident{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[38]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2415,7 @@ func (x *PublicIncident) String() string {
 func (*PublicIncident) ProtoMessage() {}
 
 func (x *PublicIncident) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[38]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2428,7 @@ func (x *PublicIncident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublicIncident.ProtoReflect.Descriptor instead.
 func (*PublicIncident) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PublicIncident) GetAt() int64 {
@@ -2397,7 +2462,7 @@ type ServiceSettings struct {
 
 func (x *ServiceSettings) Reset() {
 	*x = ServiceSettings{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[39]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2474,7 @@ func (x *ServiceSettings) String() string {
 func (*ServiceSettings) ProtoMessage() {}
 
 func (x *ServiceSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[39]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2487,7 @@ func (x *ServiceSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceSettings.ProtoReflect.Descriptor instead.
 func (*ServiceSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ServiceSettings) GetSurveysOff() bool {
@@ -2446,7 +2511,7 @@ type SecurityNotice struct {
 
 func (x *SecurityNotice) Reset() {
 	*x = SecurityNotice{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[40]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2458,7 +2523,7 @@ func (x *SecurityNotice) String() string {
 func (*SecurityNotice) ProtoMessage() {}
 
 func (x *SecurityNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[40]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2471,7 +2536,7 @@ func (x *SecurityNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityNotice.ProtoReflect.Descriptor instead.
 func (*SecurityNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SecurityNotice) GetId() uint64 {
@@ -2519,7 +2584,7 @@ type PublicIncident_Section struct {
 
 func (x *PublicIncident_Section) Reset() {
 	*x = PublicIncident_Section{}
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[41]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2596,7 @@ func (x *PublicIncident_Section) String() string {
 func (*PublicIncident_Section) ProtoMessage() {}
 
 func (x *PublicIncident_Section) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[41]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2609,7 @@ func (x *PublicIncident_Section) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublicIncident_Section.ProtoReflect.Descriptor instead.
 func (*PublicIncident_Section) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38, 0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39, 0}
 }
 
 func (x *PublicIncident_Section) GetHeading() string {
@@ -2622,7 +2687,10 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x11ServiceMessageAck\"b\n" +
 	"\x16PublishIncidentRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12/\n" +
-	"\x06notice\x18\x02 \x01(\v2\x17.kith.v1.IncidentNoticeR\x06notice\".\n" +
+	"\x06notice\x18\x02 \x01(\v2\x17.kith.v1.IncidentNoticeR\x06notice\"9\n" +
+	"\x16AnnounceRestoreRequest\x12\x1f\n" +
+	"\vrestored_to\x18\x01 \x01(\x03R\n" +
+	"restoredTo\".\n" +
 	"\x14ListIncidentsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"f\n" +
 	"\x15ListIncidentsResponse\x125\n" +
@@ -2655,7 +2723,7 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
 	"\x04text\x18\x03 \x01(\v2\r.kith.v1.TextR\x04text\x12\x1a\n" +
 	"\bsecurity\x18\x04 \x01(\bR\bsecurity\x126\n" +
-	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xea\x02\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xf7\x02\n" +
 	"\x14AccountNoticeRequest\x126\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x17\n" +
@@ -2663,7 +2731,7 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\acase_id\x18\x04 \x01(\x04R\x06caseId\x12\x18\n" +
 	"\acharged\x18\x05 \x01(\x12R\acharged\x12\x1a\n" +
 	"\breturned\x18\x06 \x01(\x12R\breturned\x12\x1a\n" +
-	"\bcurrency\x18\a \x01(\tR\bcurrency\"\x85\x01\n" +
+	"\bcurrency\x18\a \x01(\tR\bcurrency\"\x92\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -2674,7 +2742,8 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x13SUBSCRIPTION_REFUND\x10\x04\x12\x13\n" +
 	"\x0fPURCHASE_REFUND\x10\x05\x12\n" +
 	"\n" +
-	"\x06UNSENT\x10\x06\"x\n" +
+	"\x06UNSENT\x10\x06\x12\v\n" +
+	"\aRESTORE\x10\a\"x\n" +
 	"\x1aStoreSecurityNoticeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x126\n" +
@@ -2698,7 +2767,7 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x06notice\x18\x03 \x01(\v2\x17.kith.v1.IncidentNoticeR\x06notice:\r\x92\xb5\x18\t\b\xd0\b\x10\x02\x18\x01 \x01\"%\n" +
 	"\x16ServiceSettingsChanged:\v\x92\xb5\x18\a\b\xd1\b\x10\x02\x18\x01\"/\n" +
 	"\x10SecurityEmailDue\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id:\v\x92\xb5\x18\a\b\xd2\b\x10\x02\x18\x01\"\x9a\x06\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id:\v\x92\xb5\x18\a\b\xd2\b\x10\x02\x18\x01\"\xbb\x06\n" +
 	"\x0eServiceMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12<\n" +
 	"\bcategory\x18\x02 \x01(\x0e2 .kith.v1.ServiceMessage.CategoryR\bcategory\x123\n" +
@@ -2724,7 +2793,9 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x06emails\x18\x0e \x01(\rR\x06emails\x12\x1f\n" +
 	"\vemails_sent\x18\x0f \x01(\rR\n" +
 	"emailsSent\x12#\n" +
-	"\remails_failed\x18\x10 \x01(\rR\femailsFailed\"t\n" +
+	"\remails_failed\x18\x10 \x01(\rR\femailsFailed\x12\x1f\n" +
+	"\vrestored_to\x18\x11 \x01(\x03R\n" +
+	"restoredTo\"t\n" +
 	"\bCategory\x12\x18\n" +
 	"\x14CATEGORY_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSERVICE\x10\x01\x12\n" +
@@ -2739,10 +2810,11 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSENDING\x10\x01\x12\b\n" +
 	"\x04DONE\x10\x02\x12\f\n" +
-	"\bCANCELED\x10\x03:B\x9a\xb5\x18>\b\xd0\a\x1a,to deliver the operator’s service messages0\x03@\x01J\x01\x06R\x02idX\x01\"\x86\x01\n" +
+	"\bCANCELED\x10\x03:B\x9a\xb5\x18>\b\xd0\a\x1a,to deliver the operator’s service messages0\x03@\x01J\x01\x06R\x02idX\x01\"\xbb\x01\n" +
 	"\x16ServiceMessageCounters\x12\x17\n" +
 	"\alast_id\x18\x01 \x01(\x04R\x06lastId\x12\x16\n" +
-	"\x06active\x18\x02 \x01(\rR\x06active:;\x9a\xb5\x187\b\xd1\a\x1a,to deliver the operator’s service messages0\x03@\x01X\x01\"\xf2\x01\n" +
+	"\x06active\x18\x02 \x01(\rR\x06active\x123\n" +
+	"\x15announced_incarnation\x18\x03 \x01(\x06R\x14announcedIncarnation:;\x9a\xb5\x187\b\xd1\a\x1a,to deliver the operator’s service messages0\x03@\x01X\x01\"\xf2\x01\n" +
 	"\x0ePublicIncident\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1a\n" +
 	"\blanguage\x18\x02 \x01(\tR\blanguage\x12;\n" +
@@ -2758,7 +2830,7 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12)\n" +
 	"\remail_pending\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\femailPending\x12\"\n" +
-	"\tautomatic\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\tautomatic:\\\x9a\xb5\x18X\b\xd4\a\x1a&to show and email you security notices*\bsecurity0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\x02at2\x8f\x0e\n" +
+	"\tautomatic\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\tautomatic:\\\x9a\xb5\x18X\b\xd4\a\x1a&to show and email you security notices*\bsecurity0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\x02at2\xed\x0e\n" +
 	"\x0fServiceMessages\x12[\n" +
 	"\x04Send\x12\".kith.v1.SendServiceMessageRequest\x1a#.kith.v1.SendServiceMessageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04@\x01p\x04\x12[\n" +
@@ -2768,7 +2840,8 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\vGetSettings\x12\".kith.v1.GetServiceSettingsRequest\x1a#.kith.v1.GetServiceSettingsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12g\n" +
 	"\vSetSettings\x12\".kith.v1.SetServiceSettingsRequest\x1a#.kith.v1.SetServiceSettingsResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xc8\x01\x01\x12c\n" +
 	"\x0fSecurityNotices\x12\x1f.kith.v1.SecurityNoticesRequest\x1a .kith.v1.SecurityNoticesResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12\\\n" +
-	"\x0fPublishIncident\x12\x1f.kith.v1.PublishIncidentRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Y\n" +
+	"\x0fPublishIncident\x12\x1f.kith.v1.PublishIncidentRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12\\\n" +
+	"\x0fAnnounceRestore\x12\x1f.kith.v1.AnnounceRestoreRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12Y\n" +
 	"\tIncidents\x12\x1d.kith.v1.ListIncidentsRequest\x1a\x1e.kith.v1.ListIncidentsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12X\n" +
 	"\tSendBatch\x12 .kith.v1.SendServiceBatchRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\r\x8a\xb5\x18\t\b\x04(\x01@\x01\xa0\x01\x01\x12X\n" +
 	"\x06Expire\x12$.kith.v1.ExpireServiceMessageRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12W\n" +
@@ -2802,7 +2875,7 @@ func file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDes
 }
 
 var file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_actors_feature_moderation_servicemessages_servicemessages_proto_goTypes = []any{
 	(AccountNoticeRequest_Kind)(0),       // 0: kith.v1.AccountNoticeRequest.Kind
 	(ServiceMessage_Category)(0),         // 1: kith.v1.ServiceMessage.Category
@@ -2825,53 +2898,54 @@ var file_actors_feature_moderation_servicemessages_servicemessages_proto_goTypes
 	(*SecurityNoticesResponse)(nil),      // 18: kith.v1.SecurityNoticesResponse
 	(*ServiceMessageAck)(nil),            // 19: kith.v1.ServiceMessageAck
 	(*PublishIncidentRequest)(nil),       // 20: kith.v1.PublishIncidentRequest
-	(*ListIncidentsRequest)(nil),         // 21: kith.v1.ListIncidentsRequest
-	(*ListIncidentsResponse)(nil),        // 22: kith.v1.ListIncidentsResponse
-	(*SendServiceBatchRequest)(nil),      // 23: kith.v1.SendServiceBatchRequest
-	(*ExpireServiceMessageRequest)(nil),  // 24: kith.v1.ExpireServiceMessageRequest
-	(*ScanUsersRequest)(nil),             // 25: kith.v1.ScanUsersRequest
-	(*ScanUsersResponse)(nil),            // 26: kith.v1.ScanUsersResponse
-	(*ServiceRecipientRequest)(nil),      // 27: kith.v1.ServiceRecipientRequest
-	(*ServiceRecipientResponse)(nil),     // 28: kith.v1.ServiceRecipientResponse
-	(*DeliverServiceMessageRequest)(nil), // 29: kith.v1.DeliverServiceMessageRequest
-	(*AccountNoticeRequest)(nil),         // 30: kith.v1.AccountNoticeRequest
-	(*StoreSecurityNoticeRequest)(nil),   // 31: kith.v1.StoreSecurityNoticeRequest
-	(*PendingEmailRequest)(nil),          // 32: kith.v1.PendingEmailRequest
-	(*PendingEmailResponse)(nil),         // 33: kith.v1.PendingEmailResponse
-	(*FinishEmailRequest)(nil),           // 34: kith.v1.FinishEmailRequest
-	(*CountEmailRequest)(nil),            // 35: kith.v1.CountEmailRequest
-	(*IncidentPublished)(nil),            // 36: kith.v1.IncidentPublished
-	(*ServiceSettingsChanged)(nil),       // 37: kith.v1.ServiceSettingsChanged
-	(*SecurityEmailDue)(nil),             // 38: kith.v1.SecurityEmailDue
-	(*ServiceMessage)(nil),               // 39: kith.v1.ServiceMessage
-	(*ServiceMessageCounters)(nil),       // 40: kith.v1.ServiceMessageCounters
-	(*PublicIncident)(nil),               // 41: kith.v1.PublicIncident
-	(*ServiceSettings)(nil),              // 42: kith.v1.ServiceSettings
-	(*SecurityNotice)(nil),               // 43: kith.v1.SecurityNotice
-	(*PublicIncident_Section)(nil),       // 44: kith.v1.PublicIncident.Section
-	(*Text)(nil),                         // 45: kith.v1.Text
+	(*AnnounceRestoreRequest)(nil),       // 21: kith.v1.AnnounceRestoreRequest
+	(*ListIncidentsRequest)(nil),         // 22: kith.v1.ListIncidentsRequest
+	(*ListIncidentsResponse)(nil),        // 23: kith.v1.ListIncidentsResponse
+	(*SendServiceBatchRequest)(nil),      // 24: kith.v1.SendServiceBatchRequest
+	(*ExpireServiceMessageRequest)(nil),  // 25: kith.v1.ExpireServiceMessageRequest
+	(*ScanUsersRequest)(nil),             // 26: kith.v1.ScanUsersRequest
+	(*ScanUsersResponse)(nil),            // 27: kith.v1.ScanUsersResponse
+	(*ServiceRecipientRequest)(nil),      // 28: kith.v1.ServiceRecipientRequest
+	(*ServiceRecipientResponse)(nil),     // 29: kith.v1.ServiceRecipientResponse
+	(*DeliverServiceMessageRequest)(nil), // 30: kith.v1.DeliverServiceMessageRequest
+	(*AccountNoticeRequest)(nil),         // 31: kith.v1.AccountNoticeRequest
+	(*StoreSecurityNoticeRequest)(nil),   // 32: kith.v1.StoreSecurityNoticeRequest
+	(*PendingEmailRequest)(nil),          // 33: kith.v1.PendingEmailRequest
+	(*PendingEmailResponse)(nil),         // 34: kith.v1.PendingEmailResponse
+	(*FinishEmailRequest)(nil),           // 35: kith.v1.FinishEmailRequest
+	(*CountEmailRequest)(nil),            // 36: kith.v1.CountEmailRequest
+	(*IncidentPublished)(nil),            // 37: kith.v1.IncidentPublished
+	(*ServiceSettingsChanged)(nil),       // 38: kith.v1.ServiceSettingsChanged
+	(*SecurityEmailDue)(nil),             // 39: kith.v1.SecurityEmailDue
+	(*ServiceMessage)(nil),               // 40: kith.v1.ServiceMessage
+	(*ServiceMessageCounters)(nil),       // 41: kith.v1.ServiceMessageCounters
+	(*PublicIncident)(nil),               // 42: kith.v1.PublicIncident
+	(*ServiceSettings)(nil),              // 43: kith.v1.ServiceSettings
+	(*SecurityNotice)(nil),               // 44: kith.v1.SecurityNotice
+	(*PublicIncident_Section)(nil),       // 45: kith.v1.PublicIncident.Section
+	(*Text)(nil),                         // 46: kith.v1.Text
 }
 var file_actors_feature_moderation_servicemessages_servicemessages_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.IncidentNotice.audience:type_name -> kith.v1.ServiceAudience
 	1,  // 1: kith.v1.SendServiceMessageRequest.category:type_name -> kith.v1.ServiceMessage.Category
 	3,  // 2: kith.v1.SendServiceMessageRequest.audience:type_name -> kith.v1.ServiceAudience
-	39, // 3: kith.v1.GetServiceMessageResponse.message:type_name -> kith.v1.ServiceMessage
-	39, // 4: kith.v1.ListServiceMessagesResponse.messages:type_name -> kith.v1.ServiceMessage
+	40, // 3: kith.v1.GetServiceMessageResponse.message:type_name -> kith.v1.ServiceMessage
+	40, // 4: kith.v1.ListServiceMessagesResponse.messages:type_name -> kith.v1.ServiceMessage
 	1,  // 5: kith.v1.ListServiceMessagesResponse.categories:type_name -> kith.v1.ServiceMessage.Category
-	43, // 6: kith.v1.SecurityNoticesResponse.notices:type_name -> kith.v1.SecurityNotice
+	44, // 6: kith.v1.SecurityNoticesResponse.notices:type_name -> kith.v1.SecurityNotice
 	4,  // 7: kith.v1.PublishIncidentRequest.notice:type_name -> kith.v1.IncidentNotice
-	41, // 8: kith.v1.ListIncidentsResponse.incidents:type_name -> kith.v1.PublicIncident
+	42, // 8: kith.v1.ListIncidentsResponse.incidents:type_name -> kith.v1.PublicIncident
 	1,  // 9: kith.v1.ServiceRecipientRequest.category:type_name -> kith.v1.ServiceMessage.Category
-	45, // 10: kith.v1.DeliverServiceMessageRequest.text:type_name -> kith.v1.Text
+	46, // 10: kith.v1.DeliverServiceMessageRequest.text:type_name -> kith.v1.Text
 	0,  // 11: kith.v1.DeliverServiceMessageRequest.kind:type_name -> kith.v1.AccountNoticeRequest.Kind
 	0,  // 12: kith.v1.AccountNoticeRequest.kind:type_name -> kith.v1.AccountNoticeRequest.Kind
 	0,  // 13: kith.v1.StoreSecurityNoticeRequest.kind:type_name -> kith.v1.AccountNoticeRequest.Kind
-	43, // 14: kith.v1.PendingEmailResponse.notice:type_name -> kith.v1.SecurityNotice
+	44, // 14: kith.v1.PendingEmailResponse.notice:type_name -> kith.v1.SecurityNotice
 	4,  // 15: kith.v1.IncidentPublished.notice:type_name -> kith.v1.IncidentNotice
 	1,  // 16: kith.v1.ServiceMessage.category:type_name -> kith.v1.ServiceMessage.Category
 	2,  // 17: kith.v1.ServiceMessage.state:type_name -> kith.v1.ServiceMessage.State
-	45, // 18: kith.v1.ServiceMessage.text:type_name -> kith.v1.Text
-	44, // 19: kith.v1.PublicIncident.sections:type_name -> kith.v1.PublicIncident.Section
+	46, // 18: kith.v1.ServiceMessage.text:type_name -> kith.v1.Text
+	45, // 19: kith.v1.PublicIncident.sections:type_name -> kith.v1.PublicIncident.Section
 	5,  // 20: kith.v1.ServiceMessages.Send:input_type -> kith.v1.SendServiceMessageRequest
 	7,  // 21: kith.v1.ServiceMessages.Get:input_type -> kith.v1.GetServiceMessageRequest
 	9,  // 22: kith.v1.ServiceMessages.List:input_type -> kith.v1.ListServiceMessagesRequest
@@ -2880,38 +2954,40 @@ var file_actors_feature_moderation_servicemessages_servicemessages_proto_depIdxs
 	15, // 25: kith.v1.ServiceMessages.SetSettings:input_type -> kith.v1.SetServiceSettingsRequest
 	17, // 26: kith.v1.ServiceMessages.SecurityNotices:input_type -> kith.v1.SecurityNoticesRequest
 	20, // 27: kith.v1.ServiceMessages.PublishIncident:input_type -> kith.v1.PublishIncidentRequest
-	21, // 28: kith.v1.ServiceMessages.Incidents:input_type -> kith.v1.ListIncidentsRequest
-	23, // 29: kith.v1.ServiceMessages.SendBatch:input_type -> kith.v1.SendServiceBatchRequest
-	24, // 30: kith.v1.ServiceMessages.Expire:input_type -> kith.v1.ExpireServiceMessageRequest
-	25, // 31: kith.v1.ServiceMessages.ScanUsers:input_type -> kith.v1.ScanUsersRequest
-	27, // 32: kith.v1.ServiceMessages.Recipient:input_type -> kith.v1.ServiceRecipientRequest
-	29, // 33: kith.v1.ServiceMessages.Deliver:input_type -> kith.v1.DeliverServiceMessageRequest
-	30, // 34: kith.v1.ServiceMessages.Notify:input_type -> kith.v1.AccountNoticeRequest
-	31, // 35: kith.v1.ServiceMessages.StoreNotice:input_type -> kith.v1.StoreSecurityNoticeRequest
-	32, // 36: kith.v1.ServiceMessages.PendingEmail:input_type -> kith.v1.PendingEmailRequest
-	34, // 37: kith.v1.ServiceMessages.FinishEmail:input_type -> kith.v1.FinishEmailRequest
-	35, // 38: kith.v1.ServiceMessages.CountEmail:input_type -> kith.v1.CountEmailRequest
-	6,  // 39: kith.v1.ServiceMessages.Send:output_type -> kith.v1.SendServiceMessageResponse
-	8,  // 40: kith.v1.ServiceMessages.Get:output_type -> kith.v1.GetServiceMessageResponse
-	10, // 41: kith.v1.ServiceMessages.List:output_type -> kith.v1.ListServiceMessagesResponse
-	12, // 42: kith.v1.ServiceMessages.Cancel:output_type -> kith.v1.CancelServiceMessageResponse
-	14, // 43: kith.v1.ServiceMessages.GetSettings:output_type -> kith.v1.GetServiceSettingsResponse
-	16, // 44: kith.v1.ServiceMessages.SetSettings:output_type -> kith.v1.SetServiceSettingsResponse
-	18, // 45: kith.v1.ServiceMessages.SecurityNotices:output_type -> kith.v1.SecurityNoticesResponse
-	19, // 46: kith.v1.ServiceMessages.PublishIncident:output_type -> kith.v1.ServiceMessageAck
-	22, // 47: kith.v1.ServiceMessages.Incidents:output_type -> kith.v1.ListIncidentsResponse
-	19, // 48: kith.v1.ServiceMessages.SendBatch:output_type -> kith.v1.ServiceMessageAck
-	19, // 49: kith.v1.ServiceMessages.Expire:output_type -> kith.v1.ServiceMessageAck
-	26, // 50: kith.v1.ServiceMessages.ScanUsers:output_type -> kith.v1.ScanUsersResponse
-	28, // 51: kith.v1.ServiceMessages.Recipient:output_type -> kith.v1.ServiceRecipientResponse
-	19, // 52: kith.v1.ServiceMessages.Deliver:output_type -> kith.v1.ServiceMessageAck
-	19, // 53: kith.v1.ServiceMessages.Notify:output_type -> kith.v1.ServiceMessageAck
-	19, // 54: kith.v1.ServiceMessages.StoreNotice:output_type -> kith.v1.ServiceMessageAck
-	33, // 55: kith.v1.ServiceMessages.PendingEmail:output_type -> kith.v1.PendingEmailResponse
-	19, // 56: kith.v1.ServiceMessages.FinishEmail:output_type -> kith.v1.ServiceMessageAck
-	19, // 57: kith.v1.ServiceMessages.CountEmail:output_type -> kith.v1.ServiceMessageAck
-	39, // [39:58] is the sub-list for method output_type
-	20, // [20:39] is the sub-list for method input_type
+	21, // 28: kith.v1.ServiceMessages.AnnounceRestore:input_type -> kith.v1.AnnounceRestoreRequest
+	22, // 29: kith.v1.ServiceMessages.Incidents:input_type -> kith.v1.ListIncidentsRequest
+	24, // 30: kith.v1.ServiceMessages.SendBatch:input_type -> kith.v1.SendServiceBatchRequest
+	25, // 31: kith.v1.ServiceMessages.Expire:input_type -> kith.v1.ExpireServiceMessageRequest
+	26, // 32: kith.v1.ServiceMessages.ScanUsers:input_type -> kith.v1.ScanUsersRequest
+	28, // 33: kith.v1.ServiceMessages.Recipient:input_type -> kith.v1.ServiceRecipientRequest
+	30, // 34: kith.v1.ServiceMessages.Deliver:input_type -> kith.v1.DeliverServiceMessageRequest
+	31, // 35: kith.v1.ServiceMessages.Notify:input_type -> kith.v1.AccountNoticeRequest
+	32, // 36: kith.v1.ServiceMessages.StoreNotice:input_type -> kith.v1.StoreSecurityNoticeRequest
+	33, // 37: kith.v1.ServiceMessages.PendingEmail:input_type -> kith.v1.PendingEmailRequest
+	35, // 38: kith.v1.ServiceMessages.FinishEmail:input_type -> kith.v1.FinishEmailRequest
+	36, // 39: kith.v1.ServiceMessages.CountEmail:input_type -> kith.v1.CountEmailRequest
+	6,  // 40: kith.v1.ServiceMessages.Send:output_type -> kith.v1.SendServiceMessageResponse
+	8,  // 41: kith.v1.ServiceMessages.Get:output_type -> kith.v1.GetServiceMessageResponse
+	10, // 42: kith.v1.ServiceMessages.List:output_type -> kith.v1.ListServiceMessagesResponse
+	12, // 43: kith.v1.ServiceMessages.Cancel:output_type -> kith.v1.CancelServiceMessageResponse
+	14, // 44: kith.v1.ServiceMessages.GetSettings:output_type -> kith.v1.GetServiceSettingsResponse
+	16, // 45: kith.v1.ServiceMessages.SetSettings:output_type -> kith.v1.SetServiceSettingsResponse
+	18, // 46: kith.v1.ServiceMessages.SecurityNotices:output_type -> kith.v1.SecurityNoticesResponse
+	19, // 47: kith.v1.ServiceMessages.PublishIncident:output_type -> kith.v1.ServiceMessageAck
+	19, // 48: kith.v1.ServiceMessages.AnnounceRestore:output_type -> kith.v1.ServiceMessageAck
+	23, // 49: kith.v1.ServiceMessages.Incidents:output_type -> kith.v1.ListIncidentsResponse
+	19, // 50: kith.v1.ServiceMessages.SendBatch:output_type -> kith.v1.ServiceMessageAck
+	19, // 51: kith.v1.ServiceMessages.Expire:output_type -> kith.v1.ServiceMessageAck
+	27, // 52: kith.v1.ServiceMessages.ScanUsers:output_type -> kith.v1.ScanUsersResponse
+	29, // 53: kith.v1.ServiceMessages.Recipient:output_type -> kith.v1.ServiceRecipientResponse
+	19, // 54: kith.v1.ServiceMessages.Deliver:output_type -> kith.v1.ServiceMessageAck
+	19, // 55: kith.v1.ServiceMessages.Notify:output_type -> kith.v1.ServiceMessageAck
+	19, // 56: kith.v1.ServiceMessages.StoreNotice:output_type -> kith.v1.ServiceMessageAck
+	34, // 57: kith.v1.ServiceMessages.PendingEmail:output_type -> kith.v1.PendingEmailResponse
+	19, // 58: kith.v1.ServiceMessages.FinishEmail:output_type -> kith.v1.ServiceMessageAck
+	19, // 59: kith.v1.ServiceMessages.CountEmail:output_type -> kith.v1.ServiceMessageAck
+	40, // [40:60] is the sub-list for method output_type
+	20, // [20:40] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
 	20, // [20:20] is the sub-list for extension extendee
 	0,  // [0:20] is the sub-list for field type_name
@@ -2930,7 +3006,7 @@ func file_actors_feature_moderation_servicemessages_servicemessages_proto_init()
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc), len(file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -177,6 +177,16 @@ func (m *PublishIncidentRequest) CloneVT() *PublishIncidentRequest {
 	return ProtoClone(m).(*PublishIncidentRequest)
 }
 
+func (m *AnnounceRestoreRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AnnounceRestoreRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AnnounceRestoreRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AnnounceRestoreRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AnnounceRestoreRequest) CloneVT() *AnnounceRestoreRequest {
+	return ProtoClone(m).(*AnnounceRestoreRequest)
+}
+
 func (m *ListIncidentsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ListIncidentsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ListIncidentsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -113,6 +113,12 @@ func RevokedThrough(dead *pb.SignedOut, id string) int64 {
 	return dead.GetOthersThrough()
 }
 
+// AwaitsSignIn reports whether a restore has ended a device's session, and the device has not started a new one.
+func AwaitsSignIn(v entity.Viewer, id string) bool {
+	device, _ := Devices.Get(v, pb.DeviceKey{Device: id})
+	return device.GetSessionCutoff() < entity.SessionCutoff(v)
+}
+
 // SetRevokedThrough revokes the tokens issued to a device up to the given Unix second. Beyond maxSignedOut
 // entries, it evicts the oldest and applies that cutoff to all devices without an entry.
 func SetRevokedThrough(dead *pb.SignedOut, id string, second int64) {

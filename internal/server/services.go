@@ -57,6 +57,7 @@ const (
 func (n *Node) listServices(clockRight bool) []service {
 	return []service{
 		{Open: n.openStore, Stop: n.closeStore, StopAt: stopStores},
+		n.incompleteRestoreService(),
 		{Open: n.openIndex, Stop: n.closeIndex, StopAt: stopStores},
 		{Open: n.openHolders, Run: n.runHolderProbes, Reload: n.reloadHolders},
 		n.rotationService(),

@@ -106,6 +106,10 @@ func (rq *request) redeem(text string, uses ...pb.Ticket_Use) (*pb.Ticket, error
 	if left := time.Unix(t.Until, 0).Sub(rq.Node.Now()); left <= 0 || left > ticketTTLs[t.Use] { // Too much time left means that the clock was ahead.
 		return nil, errChallengeExpired
 	}
+	issued := time.Unix(t.Until, 0).Add(-ticketTTLs[t.Use]).Unix()
+	if cutoff := rq.Registry.SessionCutoff(); issued <= cutoff && cutoff < rq.Node.Now().Unix() { // A restore has forgotten which tickets were used.
+		return nil, errChallengeExpired
+	}
 	return t, nil
 }
 

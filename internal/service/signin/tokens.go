@@ -3,12 +3,14 @@ package signin
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	"kith/actors/entity"
+	feature "kith/actors/feature/identity/signin"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/gateway/auth"
@@ -81,13 +83,16 @@ func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) 
 		Rotations: t.Rotations,
 		Request:   binary.BigEndian.Uint64(rq.tickets.mac("request", []byte(req.RequestId))),
 		Elsewhere: t.Device != rq.device,
+
+		SessionCutoff: t.SessionCutoff,
 	})
 	if err == nil && rotated.IssuedAt == 0 {
 		rq.recordEvent(intrusion.TokenReused, t.UserId)
 		err = errRefreshTokenReused
 	}
 	if err != nil {
-		if inCookie && entity.Public(err).Code == entity.Unauthorized {
+		// After a restore, other tabs must get the same error. Without the cookie, they would erase their data.
+		if inCookie && entity.Public(err).Code == entity.Unauthorized && !errors.Is(err, feature.ErrSignInRequired) {
 			rq.SetCookie = rq.cookie(req.UserId, "", -time.Second)
 		}
 		return nil, err

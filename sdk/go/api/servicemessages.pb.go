@@ -1141,7 +1141,10 @@ type ServiceMessage struct {
 	// Emails that the mail server has accepted.
 	EmailsSent uint32 `protobuf:"varint,15,opt,name=emails_sent,json=emailsSent,proto3" json:"emails_sent,omitempty"`
 	// Emails that cannot be delivered, and are not retried.
-	EmailsFailed  uint32 `protobuf:"varint,16,opt,name=emails_failed,json=emailsFailed,proto3" json:"emails_failed,omitempty"`
+	EmailsFailed uint32 `protobuf:"varint,16,opt,name=emails_failed,json=emailsFailed,proto3" json:"emails_failed,omitempty"`
+	// Set if the server sent this message after a restore that undid all changes since this time. Each user gets the text
+	// in their own language, and emails are not counted.
+	RestoredTo    int64 `protobuf:"varint,17,opt,name=restored_to,json=restoredTo,proto3" json:"restored_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1284,6 +1287,13 @@ func (x *ServiceMessage) GetEmailsSent() uint32 {
 func (x *ServiceMessage) GetEmailsFailed() uint32 {
 	if x != nil {
 		return x.EmailsFailed
+	}
+	return 0
+}
+
+func (x *ServiceMessage) GetRestoredTo() int64 {
+	if x != nil {
+		return x.RestoredTo
 	}
 	return 0
 }
@@ -1432,7 +1442,7 @@ const file_kith_api_v1_servicemessages_proto_rawDesc = "" +
 	"\x06notice\x18\x03 \x01(\v2\x1b.kith.api.v1.IncidentNoticeR\x06notice\"\x18\n" +
 	"\x16ServiceSettingsChanged\"\"\n" +
 	"\x10SecurityEmailDue\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\xe2\x05\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\x83\x06\n" +
 	"\x0eServiceMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12@\n" +
 	"\bcategory\x18\x02 \x01(\x0e2$.kith.api.v1.ServiceMessage.CategoryR\bcategory\x127\n" +
@@ -1458,7 +1468,9 @@ const file_kith_api_v1_servicemessages_proto_rawDesc = "" +
 	"\x06emails\x18\x0e \x01(\rR\x06emails\x12\x1f\n" +
 	"\vemails_sent\x18\x0f \x01(\rR\n" +
 	"emailsSent\x12#\n" +
-	"\remails_failed\x18\x10 \x01(\rR\femailsFailed\"t\n" +
+	"\remails_failed\x18\x10 \x01(\rR\femailsFailed\x12\x1f\n" +
+	"\vrestored_to\x18\x11 \x01(\x03R\n" +
+	"restoredTo\"t\n" +
 	"\bCategory\x12\x18\n" +
 	"\x14CATEGORY_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSERVICE\x10\x01\x12\n" +

@@ -1375,7 +1375,8 @@ export interface Methods {
   /**
    * Refresh exchanges a single-use refresh token for new tokens. Persist the `request_id` before calling,
    * and retry with the same ID until you get a response. Any other use of an old refresh token signs the
-   * device out and fails with `refresh_token_reused`.
+   * device out and fails with `refresh_token_reused`. After a restore that ended all sessions, Refresh fails with
+   * `sign_in_required`: keep the local data, and sign in again with the same installation.
    */
   'SignIn.Refresh': [RefreshRequest, RefreshResponse];
   /** List returns the caller's credentials, pending changes to them, and any sign-ins that need review. */
@@ -13034,6 +13035,11 @@ export interface ServiceMessage {
   emails_sent?: number;
   /** Emails that cannot be delivered, and are not retried. */
   emails_failed?: number;
+  /**
+   * Set if the server sent this message after a restore that undid all changes since this time. Each user gets the text
+   * in their own language, and emails are not counted.
+   */
+  restored_to?: number;
 }
 
 /** A SecurityNotice is a user's copy of a security or incident message. It remains if the chat is cleared. */

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/hmac"
 	"slices"
+	"time"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -36,10 +37,20 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 		return resp, nil
 	}
 	for key, row := range calendars.Scan(v, nil) {
+		if endedByRestore(v, row) {
+			continue
+		}
 		address := conversation.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Secret: calendarSecret(v, key, row)}
 		resp.Calendars = append(resp.Calendars, &pb.CalendarItem{TribeId: key.Tribe, Path: address.Path(), At: row.At})
 	}
 	return resp, nil
+}
+
+// endedByRestore reports whether a feed predates a restore that may have undone its revocation. A cutoff in the future
+// comes from a wrong clock, and would also end new feeds.
+func endedByRestore(v entity.Viewer, row *pb.Calendar) bool {
+	cutoff := entity.SessionCutoff(v)
+	return time.UnixMilli(row.At).Unix() <= cutoff && cutoff <= v.Now().Unix()
 }
 
 // calendarSecret derives the secret part of a feed URL. It includes the creation time, so that a URL is
@@ -99,7 +110,7 @@ func endCalendars(tx *entity.Tx) {
 func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOwnerResponse, error) {
 	key := pb.CalendarKey{Tribe: req.TribeId}
 	account, _ := user.Accounts.Get(v)
-	if row, ok := calendars.Get(v, key); ok && !user.IsErased(v) {
+	if row, ok := calendars.Get(v, key); ok && !user.IsErased(v) && !endedByRestore(v, row) {
 		if right := calendarSecret(v, key, row); hmac.Equal(right[:], req.Proof) {
 			return &pb.CalendarOwnerResponse{UserId: account.GetUserId()}, user.RequireMet(v)
 		}

@@ -34,6 +34,9 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
+	if endedByRestore(tx, req.IssuedAt) {
+		return nil, errTokenPredatesRestore
+	}
 	if account, _ := user.Accounts.Get(tx); req.OwnToken && account.GetCreatedAt() == 0 {
 		return nil, user.ErrNotSignedIn // The store was restored from a backup that predates the account.
 	}
@@ -114,7 +117,7 @@ func storeDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 	id := tx.Caller().Device
 	key := pb.DeviceKey{Device: id}
 	row := &pb.Device{
-		Model: req.Model, Os: req.Os, Sdk: req.Sdk, App: req.App, Extra: extra,
+		Model: req.Model, Os: req.Os, Sdk: req.Sdk, App: req.App, Extra: extra, SessionCutoff: entity.SessionCutoff(tx),
 		AddedAt: tx.Now().UnixMilli(), ConnectedAt: tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli(),
 	}
 	if req.IssuedAt > tx.Now().Unix() {

@@ -12,4 +12,6 @@ var (
 		"this device was signed out; use a new token with an iat claim later than the sign-out")
 	errDeviceRecentlySignedOut = entity.DefineError(entity.Expired, "device_recently_signed_out",
 		"this device was just signed out; reconnect with a new token")
+	errTokenPredatesRestore = entity.DefineError(entity.Expired, "token_predates_restore",
+		"the server was restored from a backup; reconnect with a new token")
 )

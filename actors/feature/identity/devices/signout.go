@@ -54,6 +54,22 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
+// endedByRestore reports whether a restore has revoked a token with the given issue time. It returns false if the
+// token was also revoked by a sign-out, whose error makes the device erase its data. Tokens without an issue time stay
+// valid, because the app's backend could not issue one that works.
+func endedByRestore(tx *entity.Tx, issued int64) bool {
+	cutoff := entity.SessionCutoff(tx)
+	dead, _ := user.SignedOut.Get(tx)
+	now := tx.Now().Unix()
+	switch {
+	case issued == 0 || issued > cutoff || issued <= user.RevokedThrough(dead, tx.Caller().Device):
+		return false
+	case cutoff >= now+int64(entity.TokenLeeway.Of(tx)/time.Second): // A clock is wrong, so new tokens are before the cutoff too.
+		return max(issued-now, now-issued) > freshTokenSeconds
+	}
+	return true
+}
+
 // requireUnrevoked returns an error if the caller's token is revoked. issued is the second in which
 // the token was issued, or 0 if the token does not contain it. The error code Expired tells
 // the client that it can connect with a new token.

@@ -8,6 +8,9 @@ var (
 		"a code was just sent; you can request another in {seconds} seconds")
 	errTooManySignInAttempts = entity.DefineError(entity.Exhausted, "too_many_sign_in_attempts",
 		"too many attempts; try again later, or use a device you have signed in on before")
+	// ErrSignInRequired ends a session without making its client erase anything.
+	ErrSignInRequired = entity.DefineError(entity.Unauthorized, "sign_in_required",
+		"the server was restored from a backup; sign in again")
 	errCodeExpired = entity.DefineError(entity.Expired, "code_expired",
 		"this code is no longer valid; request a new one")
 	errInvalidCredentialLabel = entity.DefineError(entity.Invalid, "invalid_credential_label",

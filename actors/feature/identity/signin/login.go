@@ -67,7 +67,7 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	}
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 && (login.Reclaimed || !req.Reclaim) {
-		return &pb.SignInDeviceResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // This is a retry.
+		return startSession(tx, login, device.City), nil // This is a retry.
 	}
 	if req.Create {
 		if _, err := create(tx, &pb.CreateAccountRequest{First: req.First.Credential}); err != nil {
@@ -103,7 +103,11 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	}
 	storeEmail(tx, req.First)
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
-	return &pb.SignInDeviceResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, Reclaimed: req.Reclaim}, req.City), Created: created}, nil
+	return startSession(tx, &pb.Login{Id: req.First.Id, Created: created, Reclaimed: req.Reclaim}, req.City), nil
+}
+
+func startSession(tx *entity.Tx, login *pb.Login, city string) *pb.SignInDeviceResponse {
+	return &pb.SignInDeviceResponse{IssuedAt: issue(tx, login, city), Created: login.Created, SessionCutoff: entity.SessionCutoff(tx)}
 }
 
 // missingFactor returns a response that asks for more proof, or nil if none is needed. A passkey counts as
@@ -193,6 +197,9 @@ func consumeProof(tx *entity.Tx, p *pb.VerifiedProof) error {
 func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	login := device.GetLogin()
+	if endedByRestore(tx, req, device) {
+		return nil, ErrSignInRequired
+	}
 	if login == nil || login.Id != req.Login {
 		return nil, user.ErrNotSignedIn
 	}
@@ -208,6 +215,16 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request}, device.City)}, nil
 }
 
+// endedByRestore reports whether a restore has revoked or forgotten a refresh token. It returns false if the device was
+// signed out since then, because that device must erase its data.
+func endedByRestore(v entity.Viewer, req *pb.RotateRequest, device *pb.Device) bool {
+	cutoff := entity.SessionCutoff(v)
+	if dead, _ := user.SignedOut.Get(v); device == nil && user.RevokedThrough(dead, v.Caller().Device) >= max(cutoff, req.SessionCutoff) {
+		return false
+	}
+	return req.SessionCutoff < cutoff || req.SessionCutoff > cutoff && device.GetLogin().GetId() != req.Login
+}
+
 // issue stores the device's login, and returns the issue time for its access token in Unix milliseconds.
 // That time is later than the revocation cutoff, even if the device was signed out within the same second.
 func issue(tx *entity.Tx, login *pb.Login, city string) int64 {
@@ -215,11 +232,12 @@ func issue(tx *entity.Tx, login *pb.Login, city string) int64 {
 	now := tx.Now().Unix()
 	device := user.Devices.Edit(tx, key)
 	dead, _ := user.SignedOut.Get(tx)
-	if last := user.RevokedThrough(dead, key.Device); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
+	if last := max(user.RevokedThrough(dead, key.Device), entity.SessionCutoff(tx)); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
 		now, device.IssuedAt = last+1, last+1
 	}
 	device.Login = login
 	device.City = city
+	device.SessionCutoff = entity.SessionCutoff(tx)
 	device.ConnectedAt = tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli()
 	user.Devices.Put(tx, key, device)
 	return time.Unix(now, 0).UnixMilli()

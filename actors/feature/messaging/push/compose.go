@@ -228,6 +228,9 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 // composeNotice returns the notification for n, or nil if none is needed. See pb.ComposePushResponse for the
 // other results.
 func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) (out *pb.PushNotification, phrase string, ttl time.Duration) {
+	if n.Alert == 0 && user.AwaitsSignIn(v, d.id) { // The restore may have undone the sign-out of a stolen device.
+		return nil, "", 0
+	}
 	if n.Ring != nil {
 		return composeRing(v, n, seen)
 	}
@@ -269,7 +272,7 @@ func composeForMailbox(v *entity.View, d device) *pb.ComposePushResponse {
 	s, _ := user.PushSettings.Get(v)
 	active, _ := foreground.Get(v)
 	address := d.address(v)
-	if address == nil || silenced(v, 0) || inForeground(v) && active.Device == d.id || len(user.Requirements(v)) > 0 {
+	if address == nil || silenced(v, 0) || inForeground(v) && active.Device == d.id || len(user.Requirements(v)) > 0 || user.AwaitsSignIn(v, d.id) {
 		return &pb.ComposePushResponse{}
 	}
 	return &pb.ComposePushResponse{

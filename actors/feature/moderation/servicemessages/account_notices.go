@@ -51,6 +51,9 @@ func sendAccountNotice(tx *entity.Tx, req *pb.AccountNoticeRequest) (*pb.Service
 	case account.GetCreatedAt() == 0 || account.ErasedAt != 0:
 	case req.Kind == pb.AccountNoticeRequest_UNSENT:
 		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: unsentNotice(settings.GetLanguage(), req.At)})
+	case req.Kind == pb.AccountNoticeRequest_RESTORE:
+		text := restoreNotice(settings.GetLanguage(), req.At)
+		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: text, Security: true, Kind: req.Kind})
 	case req.Kind >= pb.AccountNoticeRequest_AD_REFUND:
 		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: refundNotice(settings.GetLanguage(), req)})
 	case texts[req.Kind].title == "":

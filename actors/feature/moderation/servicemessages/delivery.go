@@ -97,6 +97,9 @@ func sendTo(tx *entity.Tx, m *pb.ServiceMessage, users []uint64) {
 			m.Unreadable++
 		case a.Reply.OptedOut:
 			m.OptedOut++
+		case id != "" && m.RestoredTo != 0:
+			m.Recipients++
+			tx.Tell(tx.Person(id).Ref(), &pb.AccountNoticeRequest{Kind: pb.AccountNoticeRequest_RESTORE, At: m.RestoredTo})
 		case id != "":
 			m.Recipients++
 			if a.Reply.GetsEmail {

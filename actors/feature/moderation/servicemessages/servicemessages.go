@@ -31,6 +31,7 @@ var Feature = entity.Feature{Name: "servicemessages", Parts: []entity.Part{
 	entity.Command(sendBatch),
 	entity.Command(countEmail),
 	entity.Command(expire),
+	entity.Command(announceRestore),
 
 	trust.DefineOutcome(pb.CaseDecision_NOTIFY, trust.Outcome{
 		Kinds: []pb.Case_Kind{pb.Case_INCIDENT}, Validate: validateIncident, Apply: notify,

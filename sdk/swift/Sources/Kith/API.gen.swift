@@ -459,7 +459,8 @@ extension API {
         public static var reset: APIMethod<ResetSignInRequest, ResetSignInResponse> { APIMethod("SignIn.Reset") }
         /// SignIn.Refresh exchanges a single-use refresh token for new tokens. Persist the `request_id` before calling,
         /// and retry with the same ID until you get a response. Any other use of an old refresh token signs the
-        /// device out and fails with `refresh_token_reused`.
+        /// device out and fails with `refresh_token_reused`. After a restore that ended all sessions, Refresh fails with
+        /// `sign_in_required`: keep the local data, and sign in again with the same installation.
         ///
         /// HTTP only. Requires no token.
         public static var refresh: APIMethod<RefreshRequest, RefreshResponse> { APIMethod("SignIn.Refresh") }
@@ -12276,7 +12277,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "de84d48d4b073a4e"
+    static let schemaVersion = "111ef10a3e37ad02"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
