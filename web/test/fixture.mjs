@@ -126,7 +126,14 @@ export class Fixture {
     return this.#browsing(person, settings);
   }
 
-  async #browsing(person, settings) {
+  /** signedOutDevice opens the sign-in screen in a new browser of a person. */
+  signedOutDevice({ name, id, server }) {
+    const person = new Person(name, id, server);
+    this.people.push(person);
+    return this.#browsing(person, undefined, false);
+  }
+
+  async #browsing(person, settings, signedIn = true) {
     person.link = await NetworkProxy.open(person.server.port);
     person.context = await shared.context(settings);
     person.context.on('request', (r) => person.requests.add(new URL(r.url()).origin));
@@ -134,7 +141,11 @@ export class Fixture {
       if (m.type() === 'error') person.errors.push(m.text());
     });
     person.context.on('weberror', (e) => person.errors.push(String(e.error().stack)));
-    await person.opensApp();
+    if (signedIn) await person.opensApp();
+    else {
+      person.page = await person.context.newPage();
+      await person.page.goto(person.link.url);
+    }
     return person;
   }
 

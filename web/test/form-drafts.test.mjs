@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 import { sampleImage } from './samples.mjs';
-import { attach, goTo, openHelp } from './staff-actions.mjs';
+import { attach, goTo, grantRoles, openCase, openHelp } from './staff-actions.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
 const button = (scope, name) => scope.getByRole('button', { name, exact: typeof name === 'string' });
@@ -164,37 +164,43 @@ browserTest('form drafts: a voice recording survives a reload and Discard', asyn
   await until(true, async () => (await voice())?.duration_ms >= 1000);
 });
 
-browserTest('form drafts: a caption survives a reload, and is gone once it is sent', async (fixture) => {
-  const [ann, bob] = [await fixture.person('Ann', phone), await fixture.apiUser('Bob')];
-  const { page } = ann;
-  const caption = page.getByRole('dialog').getByRole('textbox');
-  const photo = await sampleImage('bay', 300, 200);
-  const pickPhoto = async () => {
-    await button(page, 'Add').click();
-    await chooseFiles(page, page.getByText('Photo or video'), photo);
-  };
-  await fixture.group('Club', bob, ann);
-  await ann.opens('Club');
-  await pickPhoto();
-  await caption.fill('The bay at dawn');
-  await page.reload();
-  await until('The bay at dawn', () => ann.field.inputValue());
-  await pickPhoto();
-  await until('The bay at dawn', () => caption.inputValue());
-  await button(page.getByRole('dialog'), 'Send').click();
-  await ann.sees('The bay at dawn');
-  await until('', () => ann.field.inputValue());
+browserTest(
+  'form drafts: a caption and its files survive a reload, and are gone once they are sent',
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann', phone), await fixture.apiUser('Bob')];
+    const { page } = ann;
+    const caption = page.getByRole('dialog').getByRole('textbox');
+    const photo = await sampleImage('bay', 300, 200);
+    const pickPhoto = async () => {
+      await button(page, 'Add').click();
+      await chooseFiles(page, page.getByText('Photo or video'), photo);
+    };
+    await fixture.group('Club', bob, ann);
+    await ann.opens('Club');
+    await pickPhoto();
+    await caption.fill('The bay at dawn');
+    await page.getByRole('switch', { name: /^View once/ }).check();
+    await reloadOnceStored(ann, '"once":true');
+    await page.getByRole('dialog').getByRole('img', { name: 'bay.jpg' }).waitFor();
+    await page.getByRole('switch', { name: /^View once/, checked: true }).click();
+    await until('The bay at dawn', () => caption.inputValue());
+    await button(page.getByRole('dialog'), 'Send').click();
+    await ann.sees('The bay at dawn');
+    await until('', () => ann.field.inputValue());
+    await until(false, async () => (await ann.storedData()).includes('"once":'));
 
-  // A draft that is too long for a caption stays in the composer.
-  const long = 'word '.repeat(300);
-  await ann.field.fill(long);
-  await pickPhoto();
-  await caption.fill('The bay at dusk');
-  await reloadOnceStored(ann, 'The bay at dusk');
-  await until(long, () => ann.field.inputValue());
-  await pickPhoto();
-  await until('The bay at dusk', () => caption.inputValue());
-});
+    // A draft that is too long for a caption stays in the composer.
+    const long = 'word '.repeat(300);
+    await ann.field.fill(long);
+    await pickPhoto();
+    await caption.fill('The bay at dusk');
+    await reloadOnceStored(ann, 'The bay at dusk');
+    await until('The bay at dusk', () => caption.inputValue());
+    await button(page.getByRole('dialog'), 'Close').click();
+    await until(long, () => ann.field.inputValue());
+    await until(false, async () => (await ann.storedData()).includes('"once":'));
+  },
+);
 
 browserTest('form drafts: an edit in progress survives a reload, until it is saved', async (fixture) => {
   const { ann, talk } = await fixture.chat();
@@ -208,4 +214,93 @@ browserTest('form drafts: an edit in progress survives a reload, until it is sav
   await ann.seesNoMore('helo');
   await until('', () => ann.field.inputValue());
   await until(false, async () => (await ann.storedData()).includes('"value":{"seq"'));
+});
+
+browserTest(
+  'form drafts: a message draft can be copied after its author is removed or its group is deleted',
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann', phone), await fixture.apiUser('Bob')];
+    const { page } = ann;
+    const unsent = page.getByRole('textbox', { name: 'Your unsent text' });
+    const [club, choir] = [await fixture.group('Club', bob, ann), await fixture.group('Choir', bob, ann)];
+    await ann.opens('Club');
+    await ann.field.fill('See you at six');
+    await bob.call('Groups.Remove', { conversation_id: club, user_id: ann.id });
+    await until('See you at six', () => unsent.inputValue());
+    await button(page, 'Copy').waitFor();
+    await fixture.screenshot(ann, 'drafts-removed');
+    await button(page, 'Discard').click();
+    await unsent.waitFor({ state: 'detached' });
+
+    // This chat is not open, so its draft is only in the chat list.
+    await goTo(page, `#/c/${choir}`);
+    await ann.field.fill('I can sing alto');
+    await goTo(page, '#/');
+    await until('I can sing alto', async () => (await ann.dialog(choir)).settings?.draft?.text);
+    await bob.call('Groups.Dissolve', { conversation_id: choir });
+    const row = page.getByRole('link', { name: /^Your unsent text.*Choir/ });
+    await row.waitFor();
+    await reloadOnceStored(ann, '"chatName":"Choir"');
+    await row.waitFor();
+    await fixture.screenshot(ann, 'drafts-deleted-group');
+    await row.click();
+    await until('I can sing alto', () => unsent.inputValue());
+  },
+);
+
+browserTest('form drafts: the forms of staff survive a reload', async (fixture) => {
+  const [ann, pia] = [await fixture.apiUser('Ann'), await fixture.person('Pia')];
+  const { page } = pia;
+  grantRoles(pia, 'admin', 'privacy', 'support');
+  const survives = async (values, reopen) => {
+    for (const [label, value] of Object.entries(values)) await page.getByLabel(label, { exact: true }).fill(value);
+    await reloadOnceStored(pia, Object.values(values).at(-1));
+    await reopen?.();
+    for (const [label, value] of Object.entries(values))
+      await until(value, () => page.getByLabel(label, { exact: true }).inputValue());
+  };
+  await goTo(page, '#/staff/incident');
+  await survives({ 'What do you know so far?': 'The bucket was public.' });
+  await goTo(page, '#/staff/messages');
+  await page.getByRole('form', { name: 'New message' }).getByRole('combobox').last().selectOption({ index: 1 });
+  await survives({
+    'User IDs, separated by spaces or commas': 'ann, bob',
+    Title: 'Maintenance',
+    Message: 'On Sunday at noon.',
+  });
+  await goTo(page, '#/staff/letters');
+  await page.getByRole('radio').last().check();
+  await survives({ Deadline: '2030-05-31', 'Sender, reference and what is requested': 'Order 17 of the court.' });
+
+  await ann.call('Cases.Open', { request_id: '1', kind: 'SUPPORT', text: 'Where is my parcel?' });
+  await openCase(page, 'Support');
+  const reply = () => button(page.getByRole('group', { name: 'Actions' }), /^Reply/).click();
+  await reply();
+  await survives({ Message: 'It left on Monday.' }, reply);
+  await button(page.getByRole('form', { name: 'Reply' }), /^Reply/).click();
+  await page.getByRole('log').getByText('It left on Monday.').waitFor();
+  await reply();
+  await until('', () => page.getByLabel('Message', { exact: true }).inputValue());
+});
+
+browserTest('form drafts: a profile field and the name of an invite link survive a reload', async (fixture) => {
+  const ann = await fixture.person('Ann', phone);
+  const { page } = ann;
+  await goTo(page, '#/settings/profile');
+  await page.getByLabel('About').fill('I paddle');
+  await reloadOnceStored(ann, 'I paddle');
+  await until('I paddle', () => page.getByLabel('About').inputValue());
+
+  const club = await fixture.group('Club', ann);
+  const name = page.getByRole('dialog').getByRole('textbox');
+  const open = async () => {
+    await button(page, /^(Invite links|Links)/).click();
+    await button(page, 'New link').click();
+  };
+  await goTo(page, `#/c/${club}/details`);
+  await open();
+  await name.fill('For the flyer');
+  await reloadOnceStored(ann, 'For the flyer');
+  await open();
+  await until('For the flyer', () => name.inputValue());
 });

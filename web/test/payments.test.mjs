@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { createBot } from './bots-fixture.mjs';
 import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 import { Server } from './server.mjs';
 
 const click = (within, name) => within.getByRole('button', { name }).click();
@@ -51,6 +52,12 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await sheet.getByLabel('Street address').fill('Lindenweg 5');
   await sheet.getByLabel('City', { exact: true }).fill('Berlin');
   await sheet.getByRole('combobox').selectOption('DE');
+  await until(true, async () => (await ann.storedData()).includes('"country_code":"DE"'));
+  assert.doesNotMatch(await ann.storedData(), /4242 4242/);
+  await ann.page.reload();
+  await click(ann.log, 'Pay US$20.00');
+  await until('Lindenweg 5', () => sheet.getByLabel('Street address').inputValue());
+  await sheet.getByLabel('Full name').fill('4242 4242 4242 4242');
   await sheet.getByRole('switch').check();
   await click(sheet, 'Continue');
   await sees(sheet, 'Do not enter a card number here', 'details');
@@ -100,4 +107,5 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await click(sheet, 'Delete');
   await sees(sheet, 'Deletion confirmed', 'deleted');
   assert.equal(await sheet.getByText('Lindenweg').count(), 0);
+  assert.doesNotMatch(await ann.storedData(), /"value":{[^}]*Lindenweg/);
 });

@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { sign } from 'node:crypto';
-import { mkdtemp, readdir, rename, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { Agent, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -154,8 +154,8 @@ export class Server {
     Object.assign(this, { process, ended, internal });
   }
 
-  /** restoreBackup kills the server, and starts it again from a backup. */
-  async restoreBackup(backup) {
+  /** restoreBackup kills the server, and starts it again from a backup. With `lostSince`, the restore ends all sessions. */
+  async restoreBackup(backup, lostSince) {
     const [data, old] = [join(this.dir, 'data'), join(this.dir, 'old')];
     this.process.kill('SIGKILL');
     await this.ended;
@@ -163,6 +163,7 @@ export class Server {
     execFileSync(binary, ['restore', backup, data, `--key-file=${join(old, 'keys/_encryption.key')}`], {
       stdio: 'pipe',
     });
+    if (lostSince) await writeFile(join(data, 'incomplete-restore.txt'), lostSince);
     await this.killAndRestart();
   }
 

@@ -9,6 +9,9 @@ import { serverNow } from '../store/time.ts';
 import { loadOutbox } from '../store/upgrade.ts';
 import { nativeApp, serverOrigin } from './platform.ts';
 
+/** codeRestored is the close code for a session that a restore of the server has ended. The server does not send it. */
+export const codeRestored = 4599;
+
 export const core = createCore({
   url: serverOrigin(),
   device: deviceInfo,
@@ -58,6 +61,7 @@ async function getToken(): Promise<string> {
     ? end(codeExpired)
     : refreshToken().catch((error: KithError) => {
         if (error.code !== 'unauthorized') throw error;
+        if (error.reason === 'sign_in_required') return end(codeRestored);
         return end(error.reason === 'session_mismatch' ? codeExpired : codeSignedOut); // A mismatch erases no keys.
       });
 }

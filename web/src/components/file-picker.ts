@@ -7,6 +7,7 @@ import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 import { composerField } from '../ui/keyboard.ts';
 import { nativeApp } from '../api/platform.ts';
+import { readDraft } from './form-drafts.ts';
 
 export function openFilePicker(accept: string, multiple: boolean, take: (files: File[]) => void) {
   openPicker({ accept, multiple }, take);
@@ -30,8 +31,26 @@ function openPicker(
   input.click();
 }
 
-const offer = async (d: Dialog, files: File[], documents = false) =>
-  (await import('../messaging/files/send-sheet.tsx')).openSendSheet(d, files, documents);
+const offer = async (d: Dialog, files: File[], documents = false, once = false) =>
+  (await import('../messaging/files/send-sheet.tsx')).openSendSheet(d, files, documents, once);
+
+/** PickedFiles is the draft of a chat's send sheet. It is stored only while the sheet is open. */
+export interface PickedFiles {
+  files: File[];
+  documents: boolean;
+  once: boolean;
+}
+
+export const pickedFilesForm = (conversation?: number) => `files ${conversation}`;
+
+/** useRestoredFiles reopens the send sheet if a reload has closed it. */
+export function useRestoredFiles(d: Dialog) {
+  useEffect(() => {
+    void readDraft<PickedFiles>(pickedFilesForm(d.conversation_id), 'picked').then((picked) => {
+      if (picked && !document.querySelector('dialog[open]')) void offer(d, picked.files, picked.documents, picked.once);
+    });
+  }, [d.conversation_id]);
+}
 
 export const pickFiles = (d: Dialog, documents: boolean) =>
   openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));

@@ -51,9 +51,16 @@ const fingerprint = (value: unknown) =>
 
 /**
  * useDraft is like useSignal, for one field of a form. `form` identifies the form and its subject, such as "poll 12". Set
- * `edits` if `initial` is a saved value, so that an old draft cannot overwrite a newer one.
+ * `edits` if `initial` is a saved value, so that an old draft cannot overwrite a newer one. `redact` removes what must
+ * not be stored.
  */
-export function useDraft<T>(form: string, name: string, initial: T, edits = false): Signal<T> {
+export function useDraft<T>(
+  form: string,
+  name: string,
+  initial: T,
+  edits = false,
+  redact = (value: T) => value,
+): Signal<T> {
   const key = prefixOf(form) + name;
   const { state, stored, original } = useMemo(() => {
     const original = edits ? fingerprint(initial) : undefined;
@@ -76,7 +83,8 @@ export function useDraft<T>(form: string, name: string, initial: T, edits = fals
     const stop = state.subscribe((value) => {
       if (value === last) return;
       last = value;
-      put(key, fingerprint(value) === fingerprint(initial) ? undefined : { value, original, at: Date.now() });
+      const kept = redact(value);
+      put(key, fingerprint(kept) === fingerprint(initial) ? undefined : { value: kept, original, at: Date.now() });
     });
     return () => {
       stop();
@@ -85,6 +93,16 @@ export function useDraft<T>(form: string, name: string, initial: T, edits = fals
   }, [key]);
   return state;
 }
+
+/** readDraft returns a field of a form's draft, or undefined. It is for a form that reopens by itself. */
+export async function readDraft<T>(form: string, name: string): Promise<T | undefined> {
+  await loaded;
+  return rows.get(prefixOf(form) + name)?.value as T | undefined;
+}
+
+/** writeDraft stores a field for readDraft. */
+export const writeDraft = (form: string, name: string, value: unknown) =>
+  put(prefixOf(form) + name, { value, at: Date.now() });
 
 /** clearDraft deletes a form's draft, and returns a function that brings it back. It does not change the open form. */
 export function clearDraft(form: string): () => void {

@@ -307,6 +307,12 @@ export const en = {
       description: 'Your session has expired. Sign in to continue.',
       link: true,
     },
+    restored: {
+      title: 'Sign in again',
+      description:
+        'The server was restored from a backup. Sign in to the same account to continue. Your data is still on this device.',
+      link: true,
+    },
     invalid: {
       title: 'This link isn’t valid',
       description: 'Ask for a new sign-in link.',
@@ -451,6 +457,7 @@ export const en = {
     dissolved: (name: string) => `${name} was deleted`,
     left: (name: string) => `You’re no longer in ${name}`,
   },
+  unsentText: 'Your unsent text',
   wasNotSent: 'Not sent',
   youWereRemoved: 'You were removed from this chat',
   onlyByAdmin: 'Only an admin can invite you again.',

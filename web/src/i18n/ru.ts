@@ -290,6 +290,12 @@ export const ru: Text = {
       description: 'Сеанс истёк. Войдите, чтобы продолжить.',
       link: true,
     },
+    restored: {
+      title: 'Войдите снова',
+      description:
+        'Сервер восстановлен из резервной копии. Войдите в тот же аккаунт, чтобы продолжить. Данные на этом устройстве сохранены.',
+      link: true,
+    },
     invalid: { title: 'Ссылка недействительна', description: 'Запросите новую ссылку для входа.', link: true },
     replaced: {
       title: `${appName} открыт в другом месте`,
@@ -425,6 +431,7 @@ export const ru: Text = {
     dissolved: (name) => `Чат «${name}» удалён`,
     left: (name) => `Вы больше не участник чата «${name}»`,
   },
+  unsentText: 'Ваш неотправленный текст',
   wasNotSent: 'Не отправлено',
   youWereRemoved: 'Вас удалили из этого чата',
   onlyByAdmin: 'Снова пригласить вас может только администратор.',

@@ -278,6 +278,11 @@ export const zh: Text = {
       link: true,
     },
     expired: { title: '请重新登录', description: '登录已过期，请重新登录后继续。', link: true },
+    restored: {
+      title: '请重新登录',
+      description: '服务器已从备份恢复。登录同一账号即可继续，此设备上的数据仍然保留。',
+      link: true,
+    },
     invalid: { title: '此链接无效', description: '请重新获取登录链接。', link: true },
     replaced: { title: `${appName} 已在别处打开`, description: '打开的窗口过多，此窗口已断开连接。', link: false },
     exposed: {
@@ -401,6 +406,7 @@ export const zh: Text = {
     dissolved: (name) => `“${name}”已解散`,
     left: (name) => `你已不在“${name}”中`,
   },
+  unsentText: '你未发送的文字',
   wasNotSent: '未发送',
   youWereRemoved: '你已被移出此聊天',
   onlyByAdmin: '只有管理员可以再次邀请你。',

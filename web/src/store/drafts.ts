@@ -3,6 +3,7 @@
 
 import { signal } from '@preact/signals';
 import type { Draft } from '@kith/sdk/types';
+import type { Dialog } from './dialog.ts';
 import { perConversation } from './per-conversation.ts';
 import { pending, enqueue } from './outbox.ts';
 import { load, save } from './persist.ts';
@@ -19,9 +20,9 @@ export const maxTextLength = 4096;
 export const inlineQueryPattern = /^@(\w+bot) (.*)/is;
 
 const begun = perConversation<Draft | undefined>(undefined);
-const told = (conversation: number): Draft =>
+const told = (conversation: number, d = dialog(conversation)): Draft =>
   pending('Dialogs.SetDraft', conversation).at(-1)?.request ??
-  dialog(conversation)?.settings?.draft ??
+  d?.settings?.draft ??
   threadDrafts.value.get(conversation) ??
   {};
 
@@ -60,7 +61,13 @@ export function discardThreadDraft(thread: number) {
   saveThreadDraft({ ...threadDrafts.value.get(thread)!, text: '', entities: [], reply_seq: undefined });
 }
 
-export const draftIn = (conversation: number) => begun(conversation).value ?? told(conversation);
+/** draftIn returns a chat's draft. Pass `d` for a chat that is no longer in the list. */
+export const draftIn = (conversation: number, d?: Dialog) => begun(conversation).value ?? told(conversation, d);
+
+/** forgetLocalDraft drops the changes that saveDraft has not sent. */
+export function forgetLocalDraft(conversation: number) {
+  begun(conversation).value = undefined;
+}
 
 export function setDraft(conversation: number, what: Draft) {
   begun(conversation).value = { ...draftIn(conversation), ...what };

@@ -35,6 +35,8 @@ import { fetchScheduled, countScheduled, scheduledIn } from '../../messaging/mes
 import { ImportClaims } from '../../messaging/messages/import-claims.tsx';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
 import { composesInThread, ThreadsBar } from '../../messaging/messages/thread-link.tsx';
+import { draftIn } from '../../store/drafts.ts';
+import { unsentDrafts } from '../../store/unsent-drafts.ts';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const title = titleOf(d);
@@ -137,6 +139,12 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {encrypted && d.side !== 'CLOSED' && (
         <Lazy load={loadChatScreens} name="SendingNotice" props={{ dialog: d }} quiet />
       )}
+      {unsentDrafts.value.has(conversation) && (
+        <Lazy load={unsentText} name="UnsentDraft" props={{ conversation }} quiet />
+      )}
+      {!hasComposer(d) && draftIn(conversation).text && (
+        <Lazy load={unsentText} name="BlockedDraft" props={{ conversation }} quiet />
+      )}
       {chosen ? (
         <Lazy
           load={() => import('../../messaging/messages/selection-bar.tsx')}
@@ -185,6 +193,10 @@ function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {
   if (limited) return <Lazy load={() => import('../../moderation/sanctions/notice.tsx')} name="LimitedFooter" quiet />;
   return <Composer dialog={d} />;
 }
+
+const hasComposer = (d: Dialog) => may(d, 'send') && !(d.peer && person(d.peer).gone);
+
+const unsentText = () => import('../../components/unsent-text.tsx');
 
 /** Loads the action bar for message requests and blocked chats. */
 const side = () => import('../../users/people/request-bar.tsx');

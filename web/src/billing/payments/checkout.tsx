@@ -9,11 +9,12 @@ import { botUsername } from '../../store/dialog.ts';
 import { Radio, Switch } from '../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { DetailFields } from './details.tsx';
-import { Footer, withPlus } from './fields.tsx';
+import { checkoutForms, Footer, withoutCardNumbers, withPlus } from './fields.tsx';
 import { useAction, usePolling } from './hooks.ts';
 import { formatMoney, totalOf } from '../../i18n/money.ts';
 import { OrderStatus } from './status.tsx';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 /** openCheckout opens the sheet for an invoice, and resumes a payment that is in progress. */
 export async function openCheckout(message: PaymentFormRequest) {
@@ -26,9 +27,12 @@ const isWaiting = (order?: Order) =>
 
 function Checkout({ message, form }: { message: PaymentFormRequest; form: PaymentFormResponse }) {
   const order = useSignal(isWaiting(form.last_order) ? form.last_order : undefined);
-  const [info, save] = [useSignal(withPlus(form.saved_info)), useSignal(Boolean(form.saved_info))];
+  const draft = `${checkoutForms}/${message.conversation_id} ${message.seq}`;
+  const info = useDraft(draft, 'info', withPlus(form.saved_info), false, withoutCardNumbers);
+  const save = useDraft(draft, 'save', Boolean(form.saved_info));
   const show = (next?: Order) => {
     order.value = next;
+    if (next?.state === 'AWAITING_PAYMENT' || next?.state === 'PAID') clearDraft(draft);
   };
   const order_id = order.value?.order_id;
   usePolling(

@@ -45,6 +45,18 @@ export const withPlus = (info: OrderInfo = {}): OrderInfo => ({
   phone_number: info.phone_number && `+${info.phone_number}`,
 });
 
+/** checkoutForms is the common prefix of the drafts of all checkouts. */
+export const checkoutForms = 'checkout';
+
+/** Matches the 13 or more digits of a card number, unless they follow the plus sign of a phone number. */
+const cardNumber = /(^|[^+\d\s().-])[\s().-]*(\d[\s.-]*){13}/;
+
+/** withoutCardNumbers omits each field into which the user may have typed a card number by mistake. */
+export const withoutCardNumbers = (info: OrderInfo): OrderInfo =>
+  JSON.parse(
+    JSON.stringify(info, (_, value) => (typeof value === 'string' && cardNumber.test(value) ? undefined : value)),
+  );
+
 export const formatDetails = ({ name, phone_number, email, shipping_address: a = {} }: OrderInfo) =>
   [name, a.street_line1, a.street_line2, a.city, a.state, a.post_code, a.country_code, phone_number, email]
     .filter(Boolean)

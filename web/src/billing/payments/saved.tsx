@@ -11,9 +11,10 @@ import { botUsername } from '../../store/dialog.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
-import { Footer, formatDetails, withPlus } from './fields.tsx';
+import { checkoutForms, Footer, formatDetails, withPlus } from './fields.tsx';
 import { useAction, usePolling } from './hooks.ts';
 import { strings } from './strings.ts';
+import { clearDraft } from '../../components/form-drafts.ts';
 
 export const PaymentDataSetting = () => (
   <li>
@@ -34,6 +35,7 @@ function PaymentData() {
     saved.value = reply;
   };
   const forget = async () => {
+    clearDraft(checkoutForms);
     await call('Payments.Forget', {});
     show(await fetch());
     deleted.value = true;

@@ -43,6 +43,7 @@ import { typingIn } from './typing.ts';
 import { assistants } from '../../store/assistants.ts';
 import { hasAskTab } from '../../store/features.ts';
 import { hasUnread, unreadThreads } from '../../store/tribe-activity.ts';
+import { unsentDrafts } from '../../store/unsent-drafts.ts';
 
 const kinds = {
   all: () => true,
@@ -136,6 +137,9 @@ export function Chats() {
             chosen.value = 'requests';
           }}
         />
+      )}
+      {place === 'chats' && !showsResults.value && unsentDrafts.value.size > 0 && (
+        <Lazy load={() => import('../../components/unsent-text.tsx')} name="UnsentDraftRows" quiet />
       )}
       {shown.length || toArchive || place === 'requests' || showsResults.value ? (
         <ul class="dialogs scroll" key={showsResults.value} ref={list} {...rovingTabIndex}>

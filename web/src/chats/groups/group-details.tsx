@@ -17,7 +17,7 @@ import { AutoDelete, ChatActions, Encryption, Files } from './detail-rows.tsx';
 import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { InviteButtons } from './invite-buttons.tsx';
-import { Leave } from './leave.tsx';
+import { Dissolve, Leave } from './leave.tsx';
 import { Link } from '../../components/join-link.tsx';
 import { Modes } from './modes.tsx';
 import { GroupHeader } from './header.tsx';
@@ -69,6 +69,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
             <ReportRow conversation_id={conversation} hasEarlier={!d.info?.encrypted && !d.info?.username} />
           )}
           <Leave dialog={d} />
+          {d.info?.role === 'OWNER' && <Dissolve dialog={d} />}
         </Rows>
         <Lazy load={() => import('./member-tabs.tsx')} name="MemberTabs" props={{ dialog: d, group }} />
       </div>

@@ -1,6 +1,5 @@
 // Manages invite links, which can have an expiry, a usage limit or moderator approval.
 
-import { useSignal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import type { GetGroupResponse, InviteLinkItem } from '@kith/sdk/types';
 import { Icon } from '../../ui/icons.tsx';
@@ -15,6 +14,7 @@ import { Copy } from '../../ui/copy.tsx';
 import { expiryAfter, durations } from './moderation.tsx';
 import { usePages } from '../../store/pagination.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 
 export function InviteLinks({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
@@ -93,20 +93,24 @@ function NewLink({
   conversation: number;
   made: (link: InviteLinkItem) => void;
 }) {
-  const name = useSignal('');
-  const seconds = useSignal(durations[2]!);
-  const max = useSignal(0);
-  const approved = useSignal(false);
+  const form = `invite link ${conversation_id}`;
+  const name = useDraft(form, 'name', '');
+  const seconds = useDraft(form, 'seconds', durations[2]!);
+  const max = useDraft(form, 'max', 0);
+  const approved = useDraft(form, 'approved', false);
   const create = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    enqueue('Groups.CreateLink', {
-      conversation_id,
-      name: name.value.trim(),
-      until: expiryAfter(seconds.value),
-      max_uses: approved.value ? 0 : max.value,
-      needs_approval: approved.value,
-    }).then(
+    submitDraft(
+      form,
+      enqueue('Groups.CreateLink', {
+        conversation_id,
+        name: name.value.trim(),
+        until: expiryAfter(seconds.value),
+        max_uses: approved.value ? 0 : max.value,
+        needs_approval: approved.value,
+      }),
+    ).then(
       ({ link }) => made(link!),
       () => {},
     );

@@ -24,6 +24,7 @@ import { departures } from './presence.ts';
 import { discardWithUndo } from '../../components/unsend.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
+import { UnsentDraft } from '../../components/unsent-text.tsx';
 
 export function JoinScreen({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
@@ -118,6 +119,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
     return (
       <PublicChat group={group.value!} recheck={ask}>
         {unsent}
+        <UnsentDraft conversation={conversation_id} />
         {controls}
       </PublicChat>
     );
@@ -166,6 +168,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
         )
       )}
       {unsent}
+      <UnsentDraft conversation={conversation_id} />
     </section>
   );
 }

@@ -6,6 +6,7 @@ import { navigate } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
+import { saveDraft, setDraft } from '../../store/drafts.ts';
 
 /**
  * Leave renders the leave and delete actions. An owner must transfer ownership before leaving a chat with
@@ -51,6 +52,8 @@ const ActionRow = ({ name, act }: { name: string; act: () => void }) => (
 );
 
 function end(how: 'Groups.Leave' | 'Groups.Dissolve', d: Dialog) {
+  setDraft(d.conversation_id!, { text: '', entities: [], reply_seq: undefined });
+  saveDraft(d.conversation_id!);
   navigate('#/');
   void enqueue(how, { conversation_id: d.conversation_id! });
 }

@@ -12,6 +12,7 @@ import { serverNow } from '../../store/time.ts';
 import { formatFutureTime, formatDuration, formatList, t } from '../../i18n/index.ts';
 import { applicableRights, memberRights, type Right } from './rights.ts';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 interface Props {
   group: GetGroupResponse;
@@ -50,11 +51,13 @@ export const askBan = opening(Ban);
 function Roles({ group, member: { user_id = '', title: was = '', roles = [], lapsed_roles = [] }, done }: Props) {
   const conversation_id = group.conversation_id!;
   const had = [...roles, ...lapsed_roles];
-  const has = useSignal(had);
-  const title = useSignal(was);
+  const form = `member roles ${conversation_id} ${user_id}`;
+  const has = useDraft(form, 'roles', had, true);
+  const title = useDraft(form, 'title', was, true);
   const save = (e: Event) => {
     e.preventDefault();
     closeSheet();
+    clearDraft(form);
     const [give, take] = [has.value.filter((id) => !had.includes(id)), had.filter((id) => !has.value.includes(id))];
     if (give.length || take.length)
       enqueue('Groups.AssignRoles', { conversation_id, user_id, give, take }).then(done, () => {});

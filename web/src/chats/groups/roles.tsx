@@ -10,6 +10,7 @@ import { t } from '../../i18n/index.ts';
 import { rightNames, roleSummary } from './moderation.tsx';
 import { allRights, difference, applicableRights, type Right } from './rights.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 
 export function CustomRoles({ group }: { group: GetGroupResponse }) {
   return (
@@ -47,7 +48,8 @@ export function CustomRoles({ group }: { group: GetGroupResponse }) {
 
 function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
   const conversation_id = group.conversation_id!;
-  const role = useSignal(old);
+  const form = `role ${conversation_id} ${old.id ?? 0}`;
+  const role = useDraft(form, 'role', old, true);
   const busy = useSignal(false);
   const refused = useSignal('');
   const { name = '', allows = [], denies = [] } = role.value;
@@ -59,9 +61,9 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
     e.preventDefault();
     busy.value = true;
     const request = { conversation_id, name, allows, denies };
-    (old.id
-      ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id })
-      : enqueue('Groups.CreateRole', request)
+    submitDraft<unknown>(
+      form,
+      old.id ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id }) : enqueue('Groups.CreateRole', request),
     ).then(closeSheet, (error: Error) => {
       busy.value = false;
       refused.value = error.message;

@@ -7,7 +7,6 @@ import { Lazy } from '../../ui/lazy.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
-import { Dissolve } from './leave.tsx';
 import { contentRights, applicableRights } from './rights.ts';
 import { strings } from './strings.ts';
 
@@ -127,11 +126,6 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
               />
             )}
           </Rows>
-          {d.info?.role === 'OWNER' && (
-            <Rows>
-              <Dissolve dialog={d} />
-            </Rows>
-          )}
         </>
       )}
     </>

@@ -7,16 +7,18 @@ import { enqueue } from '../../store/outbox.ts';
 import { closeSheet, confirm, Sheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 
 export function UsernameSheet({ group: { conversation_id = 0, username: current } }: { group: GetGroupResponse }) {
-  const text = useSignal(current ?? '');
+  const form = `group username ${conversation_id}`;
+  const text = useDraft(form, 'text', current ?? '', true);
   const error = useSignal('');
   const busy = useSignal(false);
   const username = text.value.trim().replace(/^@/, '');
   const save = (e: Event) => {
     e.preventDefault();
     busy.value = true;
-    call('Groups.SetUsername', { conversation_id, username }).then(closeSheet, (err: KithError) => {
+    submitDraft(form, call('Groups.SetUsername', { conversation_id, username })).then(closeSheet, (err: KithError) => {
       [error.value, busy.value] = [err.message, false];
     });
   };

@@ -20,6 +20,7 @@ import { me, nameOf, person } from '../../store/state.ts';
 import { formatDuration, formatNumber, t } from '../../i18n/index.ts';
 import { isRoomAdmin, type RoomSession } from './session.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 
 /** The available mute durations, in seconds. */
 const mutes = [600, 24 * 3600];
@@ -187,13 +188,17 @@ export function Settings({ visit }: { visit: RoomSession }) {
   const { conversation_id } = visit;
   const { room = {}, status } = visit.about.value!;
   const link = `${linkTo(conversation_id)}/room`;
-  const name = useSignal(room.name ?? '');
-  const announcement = useSignal(room.announcement ?? '');
+  const form = `room settings ${conversation_id}`;
+  const name = useDraft(form, 'name', room.name ?? '', true);
+  const announcement = useDraft(form, 'announcement', room.announcement ?? '', true);
   const changed =
     name.value.trim() && (name.value.trim() !== room.name || announcement.value.trim() !== (room.announcement ?? ''));
   const save = (e: Event) => {
     e.preventDefault();
-    void enqueue('Rooms.Change', { conversation_id, name: name.value.trim(), announcement: announcement.value.trim() });
+    void submitDraft(
+      form,
+      enqueue('Rooms.Change', { conversation_id, name: name.value.trim(), announcement: announcement.value.trim() }),
+    );
   };
   const dissolve = () =>
     confirm(

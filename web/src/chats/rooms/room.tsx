@@ -21,6 +21,7 @@ import { enterRoom, isRoomAdmin, newRoomSession, type Line, type RoomSession } f
 import { messageMenu, Settings, ParticipantsSheet } from './people.tsx';
 import './rooms.css';
 import { strings } from './strings.ts';
+import { useDraft } from '../../components/form-drafts.ts';
 
 /**
  * Room asks before joining if it was opened directly from a link. Otherwise another site could identify
@@ -237,7 +238,7 @@ function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSes
 
 /** RoomComposer restores the text if sending fails, because room messages are not retried. */
 function RoomComposer({ visit }: { visit: RoomSession }) {
-  const draft = useSignal<RichText>({ text: '' });
+  const draft = useDraft<RichText>(`room message ${visit.conversation_id}`, 'text', { text: '' });
   const field = useRef<HTMLTextAreaElement>(null);
   const tools = useTextTools(field, draft.value, (next) => {
     draft.value = next;

@@ -20,6 +20,7 @@ import { appName, hasCustomName } from '../../store/branding.ts';
 import { nativeApp, serverOrigin } from '../../api/platform.ts';
 import { Slot } from '../../ui/slot.tsx';
 import { dropMark } from '../../api/http.ts';
+import { keepAllDrafts } from '../../store/unsent-drafts.ts';
 
 const required = () => import('../legal/onboarding.tsx');
 
@@ -27,6 +28,7 @@ export function SignIn({ heading = hasCustomName ? appName : new URL(serverOrigi
   const why = signInReason(closeCode.value);
   useEffect(() => {
     if (why === 'expired' || why === 'invalid') retireWriter(); // Drop the cache, since deletions and sign-outs can no longer reach this tab.
+    if (why === 'restored') keepAllDrafts();
     if (closeCode.value !== codeSignedOut) return;
     closeSheet();
     void stopPush();

@@ -10,6 +10,7 @@ import { userResource } from '../../store/resource.ts';
 import { t } from '../../i18n/index.ts';
 import { parseTags } from './tags.ts';
 import { strings } from './strings.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 
 /** `version` is the consent version that this screen's text describes. */
 const consent = { purpose: 'interests', version: 1 };
@@ -64,8 +65,8 @@ export function Interests() {
 function InterestsEditor() {
   const { tags = [], paused, agreed } = interests.value!;
   const [removed, typed, wrong, busy] = [
-    useSignal<readonly string[]>([]),
-    useSignal(''),
+    useDraft<readonly string[]>('interests', 'removed', []),
+    useDraft('interests', 'typed', ''),
     useSignal(''),
     useSignal(false),
   ];
@@ -80,7 +81,7 @@ function InterestsEditor() {
     [busy.value, wrong.value] = [true, ''];
     try {
       if (agrees) await call('Consents.Give', consent);
-      await call('Interests.Set', { tags: all });
+      await submitDraft('interests', call('Interests.Set', { tags: all }));
       closeSheet();
     } catch (error) {
       wrong.value = (error as KithError).retryable ? strings.notSaved : (error as KithError).message;

@@ -17,8 +17,8 @@ import type { Dialog } from '../../store/dialog.ts';
 import { formatBytes, t } from '../../i18n/index.ts';
 import { maxEncryptedBytes } from '../../store/message-content.ts';
 import { FileRow } from './document.tsx';
-import { clearDraft, useDraft } from '../../components/form-drafts.ts';
-import { openFilePicker } from '../../components/file-picker.ts';
+import { clearDraft, useDraft, writeDraft } from '../../components/form-drafts.ts';
+import { openFilePicker, pickedFilesForm, type PickedFiles } from '../../components/file-picker.ts';
 import { inspectFile, looksLikeMedia, type PickedFile } from './inspect.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { useObjectUrl } from './common.tsx';
@@ -39,12 +39,12 @@ const leftOut = signal(false);
 const largest = signal(Infinity);
 
 /** openSendSheet adds files to the send sheet, opening it if needed. */
-export async function openSendSheet(dialog: Dialog, files: File[], documents: boolean) {
+export async function openSendSheet(dialog: Dialog, files: File[], documents: boolean, once = false) {
   if (!document.querySelector('.send-form')) {
     const limit = isEncrypted(dialog.conversation_id) ? maxEncryptedBytes : Infinity;
     offered.value = [];
     largest.value = limit;
-    openSheet(() => <SendSheet dialog={dialog} asDocuments={documents} />);
+    openSheet(() => <SendSheet dialog={dialog} asDocuments={documents} viewOnce={once} />);
     call('Files.List', { limit: 1 }).then(
       (r) => {
         largest.value = Math.min(limit, r.max_file_bytes || Infinity);
@@ -88,10 +88,26 @@ function useCaption(conversation: number) {
   return [fits || isEncrypted(conversation) ? local : stored, clear] as const;
 }
 
-function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
+/** Browsers copy a file to store it, so a larger selection does not survive a reload. */
+const maxStoredBytes = 100 * 2 ** 20;
+
+/** useStoredFiles keeps the selection for useRestoredFiles, except in an encrypted chat; see useCaption. */
+function useStoredFiles(conversation: number, documents: boolean, once: boolean) {
+  const form = pickedFilesForm(conversation);
+  const files = offered.value.map(({ file }) => file);
+  const bytes = files.reduce((sum, { size }) => sum + size, 0);
+  useLayoutEffect(() => {
+    if (files.length && bytes <= maxStoredBytes && !isEncrypted(conversation))
+      writeDraft(form, 'picked', { files, documents, once } satisfies PickedFiles);
+    return () => void clearDraft(form);
+  }, [files.length, bytes, documents, once]);
+}
+
+function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDocuments: boolean; viewOnce: boolean }) {
   const conversation = d.conversation_id!;
   const [caption, clearCaption] = useCaption(conversation);
-  const [documents, once] = [useSignal(asDocuments), useSignal(false)];
+  const [documents, once] = [useSignal(asDocuments), useSignal(viewOnce)];
+  useStoredFiles(conversation, documents.value, once.value);
   /** Once the user has asked to send, `pendingParser` holds the function that parses the caption. */
   const pendingParser = useSignal<typeof parseMarkdown | undefined>(undefined);
   const submit = (e: Event, parse = parseMarkdown) => {

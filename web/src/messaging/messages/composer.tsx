@@ -15,7 +15,7 @@ import { throttled } from '../../api/throttle.ts';
 import { fetchMessage } from '../../store/queries.ts';
 import { onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
-import { useFileDrop } from '../../components/file-picker.ts';
+import { useFileDrop, useRestoredFiles } from '../../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
 import { recordingIn } from '../files/recordings.ts';
 import { isSendKey } from '../../ui/appearance.ts';
@@ -156,6 +156,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
   const caret = useRef<number>(undefined);
   const recording = recordingIn(conversation).value;
   const dragged = useFileDrop(d, !asks, field);
+  useRestoredFiles(d);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
   const about = edits ?? (answers?.seq === root ? undefined : answers);

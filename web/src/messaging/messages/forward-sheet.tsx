@@ -19,6 +19,7 @@ import { copyable } from './forward.ts';
 import { downloadCopies, sendCopies } from './forward-copy.ts';
 import { openSavedChat, savedDialog, withSavedChat } from './saved.ts';
 import { clearSelection } from './selection.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 /** targets returns the chats that the user can send to, with saved messages first. */
 const targets = (withEncrypted: boolean): Dialog[] => [
@@ -29,7 +30,8 @@ const targets = (withEncrypted: boolean): Dialog[] => [
 ];
 
 export function Forward({ conversation, messages }: { conversation: number; messages: readonly Message[] }) {
-  const comment = useSignal('');
+  const form = `forward ${conversation} ${messages[0]?.seq}`;
+  const comment = useDraft(form, 'comment', '', false, (text) => (isEncrypted(conversation) ? '' : text));
   const busy = useSignal(false);
   const problem = useSignal('');
   const closed = useRef(false);
@@ -48,6 +50,7 @@ export function Forward({ conversation, messages }: { conversation: number; mess
     const copies = [...ids].some(needsCopy) ? await downloadCopies(conversation, messages) : [];
     if (closed.current) return; // The user canceled during the download.
     closeSheet();
+    clearDraft(form);
     clearSelection(conversation);
     const seqs = messages.map((m) => m.seq);
     for (const id of ids) {

@@ -19,6 +19,7 @@ import { parseMarkdown, toMarkdown } from '../../components/text/markdown.ts';
 import { useTextTools } from '../../components/text/text-tools.tsx';
 import { discardWithUndo } from '../../components/unsend.ts';
 import { timePresets } from './time-presets.ts';
+import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 
 export const showScheduled = (conversation: number) => openSheet(() => <ScheduledList conversation={conversation} />);
 
@@ -115,20 +116,24 @@ export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => 
 
 function Change({ conversation, item }: { conversation: number; item: ScheduledItem }) {
   const text = item.content?.text;
-  const written = useSignal(toMarkdown(text ?? {}));
+  const form = `scheduled ${conversation} ${item.id}`;
+  const written = useDraft(form, 'text', toMarkdown(text ?? {}), true);
   const field = useRef<HTMLTextAreaElement>(null);
   const tools = useTextTools(field, written.value, (next) => {
     written.value = next;
   });
-  const at = useSignal(item.at!);
+  const at = useDraft(form, 'at', item.at!, true);
   const submit = (e: Event) => {
     e.preventDefault();
-    void enqueue('Timers.ChangeScheduled', {
-      conversation_id: conversation,
-      id: item.id,
-      at: at.value,
-      ...(text && { content: { text: asText(parseMarkdown(written.value)) } }),
-    });
+    void submitDraft(
+      form,
+      enqueue('Timers.ChangeScheduled', {
+        conversation_id: conversation,
+        id: item.id,
+        at: at.value,
+        ...(text && { content: { text: asText(parseMarkdown(written.value)) } }),
+      }),
+    );
     showScheduled(conversation);
   };
   return (

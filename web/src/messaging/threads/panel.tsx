@@ -15,7 +15,6 @@ import { affectsVisibility, fetchMessageOrPlaceholder, useQuery } from '../../st
 import { dialogs } from '../../store/state.ts';
 import { openThread, threadDialog, threads } from '../../store/threads.ts';
 import { titleOf } from '../../store/titles.ts';
-import { Copy } from '../../ui/copy.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { openMenu } from '../../ui/menu.tsx';
 import { SidePanel } from '../../ui/side-panel.tsx';
@@ -27,6 +26,7 @@ import { Root, Unavailable } from './root.tsx';
 import { strings } from './strings.ts';
 import { requeue } from '../../components/unsend.ts';
 import { offerUndo } from '../../ui/undo.tsx';
+import { UnsentText } from '../../components/unsent-text.tsx';
 import './threads.css';
 
 interface Props {
@@ -84,7 +84,7 @@ function Thread({ chat, seq, reply }: Props) {
       ) : opened !== undefined ? (
         <>
           <Unavailable />
-          <UnsentText chat={chat} seq={seq} />
+          <UnsentReplies chat={chat} seq={seq} />
         </>
       ) : (
         !connected.value && <Unavailable title={strings.offline} why={strings.offlineWhy} />
@@ -98,7 +98,7 @@ function Footer({ thread, chat, seq }: { thread: Dialog; chat: number; seq: numb
   const parent = dialogs.value.get(chat);
   return (
     <>
-      <UnsentText chat={chat} seq={seq} />
+      <UnsentReplies chat={chat} seq={seq} />
       <p class="closed small soft" role="status">
         {hasPosts(parent) && !parent?.info?.comments ? strings.commentsOff : strings.cannotReply}
       </p>
@@ -136,8 +136,8 @@ function FollowButton({ chat, seq, following }: Props & { following?: ThreadItem
   );
 }
 
-/** UnsentText shows the draft and the failed messages of a thread that the user can no longer write to. */
-function UnsentText({ chat, seq }: Props) {
+/** UnsentReplies shows the draft and the failed messages of a thread that the user can no longer write to. */
+function UnsentReplies({ chat, seq }: Props) {
   const draft = threadDraft(chat, seq);
   const failed = draft ? pending('Messages.Send', draft.thread).filter((s) => s.error) : [];
   const text = [...failed.map((s) => textOf(s.request.content).text), draft?.text].filter(Boolean).join('\n');
@@ -150,14 +150,5 @@ function UnsentText({ chat, seq }: Props) {
       saveThreadDraft(draft);
     });
   };
-  return (
-    <div class="unsent-text">
-      <textarea class="text" readOnly rows={3} dir="auto" aria-label={strings.unsentText} value={text} />
-      <span class="small soft grow">{strings.unsentText}</span>
-      <Copy text={text} />
-      <button class="button little" onClick={discardAll}>
-        {t.discard}
-      </button>
-    </div>
-  );
+  return <UnsentText text={text} discard={discardAll} />;
 }

@@ -13,7 +13,7 @@ import { strings } from './strings.ts';
 /** How long to wait after a keystroke before looking up a user, in ms. */
 const lookupDelay = 400;
 
-export const CorrectAgeFields = ({ case: c, set }: OutcomeFieldsProps) => (
+export const CorrectAgeFields = ({ case: c, decision, set }: OutcomeFieldsProps) => (
   <>
     <DeclaredAge caseId={c.id!} />
     <p class="small soft">{strings.birthDateHint}</p>
@@ -22,6 +22,7 @@ export const CorrectAgeFields = ({ case: c, set }: OutcomeFieldsProps) => (
         type="date"
         required
         aria-label={strings.birthDate}
+        defaultValue={decision.birth_date}
         onInput={(e) => set({ birth_date: e.currentTarget.value })}
       />
     </label>
@@ -46,7 +47,7 @@ function DeclaredAge({ caseId }: { caseId: number }) {
 }
 
 export function RestoreAccessFields({ decision, set }: OutcomeFieldsProps) {
-  const typed = useSignal('');
+  const typed = useSignal(decision.lost_user_id ?? '');
   const text = typed.value.trim();
   useEffect(() => {
     const lookUp = async () => {
@@ -66,6 +67,7 @@ export function RestoreAccessFields({ decision, set }: OutcomeFieldsProps) {
           autocapitalize="off"
           placeholder={strings.lostAccount}
           aria-label={strings.lostAccount}
+          value={typed.value}
           onInput={(e) => {
             typed.value = e.currentTarget.value;
             set({ lost_user_id: typed.value.trim() });

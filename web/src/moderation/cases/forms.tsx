@@ -48,6 +48,10 @@ export const FormError = ({ text }: { text: string }) =>
     </p>
   ) : null;
 
+/** localInputValue formats a time for a datetime-local input. Its first 10 characters are the value of a date input. */
+export const localInputValue = (at?: number) =>
+  at ? new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : '';
+
 interface TextAreaProps {
   label: string;
   value: string | undefined;

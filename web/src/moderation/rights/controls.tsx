@@ -14,18 +14,24 @@ export const rightOptions = () => Object.entries(strings.rights) as [Right, stri
 
 interface InputProps {
   label: string;
+  initial?: string;
   set: (value: string) => void;
   type?: 'text' | 'date';
   required?: boolean;
   pattern?: string;
 }
 
-/** Input is an uncontrolled field that starts empty, so `set` can parse its value. */
-export const Input = ({ label, set, ...attributes }: InputProps) => (
+/** Input is an uncontrolled field, so `set` can parse its value. It shows `initial` until the user types. */
+export const Input = ({ label, initial = '', set, ...attributes }: InputProps) => (
   <label class="labelled">
     <span class="small soft">{label}</span>
     <span class="field">
-      <input {...(attributes as object)} autocomplete="off" onInput={(e) => set(e.currentTarget.value)} />
+      <input
+        {...(attributes as object)}
+        autocomplete="off"
+        defaultValue={initial}
+        onInput={(e) => set(e.currentTarget.value)}
+      />
     </span>
   </label>
 );

@@ -39,7 +39,12 @@ export function CorrectionFields({ decision: { correction }, set }: OutcomeField
         ))}
       </ul>
       {chosen.map((field) => (
-        <Input key={field} label={strings.fields[field]} set={(value) => change(field, value)} />
+        <Input
+          key={field}
+          label={strings.fields[field]}
+          initial={correction![field]}
+          set={(value) => change(field, value)}
+        />
       ))}
     </>
   );
@@ -79,17 +84,20 @@ export function HoldFields({
         <>
           <Input
             label={strings.chatIds}
+            initial={scope?.conversation_ids?.join(', ')}
             pattern="[0-9, ]*"
             set={(ids) => narrow({ conversation_ids: ids.match(/\d+/g)?.map(Number) })}
           />
           <div class="hold-period">
             <Input
               label={strings.firstDay}
+              initial={scope?.from ? utcDate(scope.from) : ''}
               type="date"
               set={(date) => narrow({ from: date ? Date.parse(date) : undefined })}
             />
             <Input
               label={strings.lastDay}
+              initial={scope?.until ? utcDate(scope.until - dayMs) : ''}
               type="date"
               set={(date) => narrow({ until: date ? Date.parse(date) + dayMs : undefined })}
             />
@@ -122,6 +130,7 @@ export function DisclosureFields({ decision, set }: OutcomeFieldsProps) {
       {!notice_forbidden && (
         <Input
           label={strings.noticeDelay}
+          initial={decision.notice_delay_days?.toString()}
           pattern="[0-9]{0,4}"
           set={(days) => set({ notice_delay_days: Number(days) || undefined })}
         />

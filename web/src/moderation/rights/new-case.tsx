@@ -1,19 +1,23 @@
 // The staff page for entering a user's letter or a legal order.
 
-import { useSignal } from '@preact/signals';
 import type { OpenCaseRequest } from '@kith/sdk/types';
 import { findUser } from '../cases/find-user.ts';
-import { TextArea, useCommand } from '../cases/forms.tsx';
+import { localInputValue, TextArea, useCommand } from '../cases/forms.tsx';
 import { navigate, toStaff } from '../../route.ts';
 import type { Section } from '../cases/types.ts';
 import { Radio, Rows, Select, Switch } from '../../ui/rows.tsx';
 import { Input, rightOptions } from './controls.tsx';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 export const newCaseSection: Section = { icon: 'letter', roles: ['PRIVACY'], title: () => strings.newCase, Page };
 
 function Page() {
-  const draft = useSignal<Partial<OpenCaseRequest>>({ kind: 'RIGHTS', right: 'ACCESS', confidential: false });
+  const draft = useDraft<Partial<OpenCaseRequest>>('new case', 'case', {
+    kind: 'RIGHTS',
+    right: 'ACCESS',
+    confidential: false,
+  });
   const set = (patch: Partial<OpenCaseRequest>) => {
     draft.value = { ...draft.value, ...patch };
   };
@@ -29,7 +33,9 @@ function Page() {
       text,
       ...(isLetter ? { right, identity_check } : { due_at, confidential }),
     });
-    if (opened) navigate(toStaff(opened.case_id!));
+    if (!opened) return;
+    clearDraft('new case');
+    navigate(toStaff(opened.case_id!));
   }
   return (
     <form class="new-case" aria-label={strings.newCase} onSubmit={submit}>
@@ -49,7 +55,7 @@ function Page() {
           choose={() => set({ kind: 'LEGAL' })}
         />
       </Rows>
-      <Input label={strings.user} required set={(user_id) => set({ user_id })} />
+      <Input label={strings.user} initial={draft.value.user_id} required set={(user_id) => set({ user_id })} />
       <TextArea label={strings.summary} required value={text} set={(text) => set({ text })} />
       {isLetter ? (
         <TextArea
@@ -61,6 +67,7 @@ function Page() {
       ) : (
         <Input
           label={strings.deadline}
+          initial={localInputValue(due_at).slice(0, 10)}
           type="date"
           required
           set={(date) => set({ due_at: Date.parse(`${date}T23:59`) })}

@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ServiceAudience, ServiceMessage, ServiceMessageCategory } from '@kith/sdk/types';
 import { errorText, request } from '../cases/api.ts';
-import { FormError, TextArea } from '../cases/forms.tsx';
+import { FormError, localInputValue, TextArea } from '../cases/forms.tsx';
 import { formatDateTime, formatNumber } from '../../i18n/index.ts';
 import { Select } from '../../ui/rows.tsx';
 import { strings } from './strings.ts';
@@ -24,7 +24,8 @@ interface AudienceProps {
 }
 
 export function AudienceFields({ audience, set, children }: AudienceProps) {
-  const typed = useSignal('');
+  const typed = useSignal<string | undefined>(undefined);
+  const list = typed.value ?? audience.user_ids?.join(', ') ?? '';
   const kind = audience.everyone ? 'everyone' : audience.user_ids ? 'listed' : 'existed';
   const setList = (text: string) => {
     typed.value = text;
@@ -38,11 +39,11 @@ export function AudienceFields({ audience, set, children }: AudienceProps) {
           name={strings.audience}
           now={kind}
           among={(['everyone', 'listed', 'existed'] as const).map((k) => [k, strings[k]] as const)}
-          set={(k) => (k === 'listed' ? setList(typed.value) : set({ everyone: k === 'everyone' }))}
+          set={(k) => (k === 'listed' ? setList(list) : set({ everyone: k === 'everyone' }))}
         />
       </ul>
       {kind === 'listed' && (
-        <TextArea label={strings.userIds} value={typed.value} set={setList} maxLength={maxListLength} required />
+        <TextArea label={strings.userIds} value={list} set={setList} maxLength={maxListLength} required />
       )}
       {kind === 'existed' && (
         <label class="field">
@@ -50,6 +51,7 @@ export function AudienceFields({ audience, set, children }: AudienceProps) {
             type="datetime-local"
             required
             aria-label={strings.dateAndTime}
+            defaultValue={localInputValue(audience.existed_at)}
             onInput={(e) => set({ existed_at: Date.parse(e.currentTarget.value) || 0 })}
           />
         </label>

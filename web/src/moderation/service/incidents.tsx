@@ -9,18 +9,21 @@ import { navigate, toStaff } from '../../route.ts';
 import { Select } from '../../ui/rows.tsx';
 import { AudienceFields, describeAudience, describeCounts, useDryRun } from './audience.tsx';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 const sections = ['what_happened', 'impact', 'measures', 'advice'] as const;
 /** The server's limit for each section, in characters. */
 const maxSectionLength = 950;
 
 export function NewIncident() {
-  const text = useSignal('');
+  const text = useDraft('incident', 'text', '');
   const { run, busy, error } = useCommand();
   async function submit(event: Event) {
     event.preventDefault();
     const opened = await run('Cases.Open', { kind: 'INCIDENT', text: text.value });
-    if (opened) navigate(toStaff(opened.case_id));
+    if (!opened) return;
+    clearDraft('incident');
+    navigate(toStaff(opened.case_id));
   }
   return (
     <form class="form service-form" aria-label={strings.newIncident} onSubmit={submit}>

@@ -12,6 +12,7 @@ import { Rows, Select } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { AudienceFields, describeCounts, useDryRun } from './audience.tsx';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 /** The server's limits, in characters. */
 const maxTitleLength = 100;
@@ -73,7 +74,12 @@ export function ServiceMessages() {
 type Draft = Request<'ServiceMessages.Send'>;
 
 function Compose({ categories, onSent }: { categories: ServiceMessageCategory[]; onSent: () => void }) {
-  const draft = useSignal<Draft>({ category: 'SERVICE', audience: { everyone: true }, title: '', text: '' });
+  const draft = useDraft<Draft>('service message', 'message', {
+    category: 'SERVICE',
+    audience: { everyone: true },
+    title: '',
+    text: '',
+  });
   const set = (patch: Draft) => {
     draft.value = { ...draft.value, ...patch };
   };
@@ -82,6 +88,7 @@ function Compose({ categories, onSent }: { categories: ServiceMessageCategory[];
   async function send(reviewed: Draft) {
     if (!(await run('ServiceMessages.Send', reviewed))) return;
     set({ title: '', text: '' });
+    clearDraft('service message');
     onSent();
   }
   async function review(event: Event) {

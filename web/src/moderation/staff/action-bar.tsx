@@ -9,6 +9,7 @@ import type { Action, ActionResult } from './actions.ts';
 import { submitKeys, useShortcuts } from './keys.tsx';
 import { outcomes } from './outcomes.ts';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 interface FormProps {
   case: Case;
@@ -57,7 +58,8 @@ const KeyHint = ({ keys }: { keys: string }) => (
 
 function ActionForm({ case: c, action, onClose, onResult }: FormProps & { action: Action }) {
   const { Fields, initial } = (action.outcome && outcomes[action.outcome]) ?? {};
-  const decision = useSignal<CaseDecision>({ outcome: action.outcome, ...initial?.(c) });
+  const draft = `case ${c.id} ${action.outcome ?? action.key}`;
+  const decision = useDraft<CaseDecision>(draft, 'decision', { outcome: action.outcome, ...initial?.(c) }, true);
   const set = (patch: CaseDecision) => {
     decision.value = { ...decision.value, ...patch };
   };
@@ -79,6 +81,7 @@ function ActionForm({ case: c, action, onClose, onResult }: FormProps & { action
     event.preventDefault();
     if (busy) return;
     const result = await action.send(run, decision.value.statement?.trim() ?? '', decision.value);
+    if (result) clearDraft(draft);
     if (result === 'updated') onClose();
     onResult(result);
   }

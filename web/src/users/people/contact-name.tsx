@@ -1,9 +1,9 @@
-import { useSignal } from '@preact/signals';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { ownName, person } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { setContactName } from './contacts.ts';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 /**
  * contactNameSheet returns the sheet for adding or renaming a contact. Only the current user sees the
@@ -12,11 +12,13 @@ import { strings } from './strings.ts';
 export const contactNameSheet = (id: string) => () => {
   const p = person(id);
   const now = p.contact_name ?? p;
-  const first = useSignal(now.first_name ?? '');
-  const last = useSignal(now.last_name ?? '');
+  const form = `contact name ${id}`;
+  const first = useDraft(form, 'first', now.first_name ?? '', true);
+  const last = useDraft(form, 'last', now.last_name ?? '', true);
   const keep = (e: Event) => {
     e.preventDefault();
     closeSheet();
+    clearDraft(form);
     setContactName(id, { first_name: first.value.trim(), last_name: last.value.trim() });
   };
   const field = (description: string, text: typeof first, focus = false) => (

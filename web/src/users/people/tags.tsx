@@ -1,12 +1,12 @@
 // Stars and tags for organizing friends. They are visible only to the current user.
 
-import { useSignal } from '@preact/signals';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Switch } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
 import { allTags, friendOf, tag } from './friends.ts';
 import { strings } from './strings.ts';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
 const [maxTags, maxTagChars] = [10, 32]; // These match the server's limits.
 
@@ -23,11 +23,10 @@ export function Tags({ id }: { id: string }) {
 }
 
 const tagging = (id: string) => () => {
-  const [starred, chosen, typed] = [
-    useSignal(Boolean(friendOf(id)?.starred)),
-    useSignal(friendOf(id)?.tags ?? []),
-    useSignal(''),
-  ];
+  const form = `tags ${id}`;
+  const starred = useDraft(form, 'starred', Boolean(friendOf(id)?.starred), true);
+  const chosen = useDraft(form, 'chosen', friendOf(id)?.tags ?? [], true);
+  const typed = useDraft(form, 'typed', '');
   const turn = (one: string) => {
     chosen.value = chosen.value.includes(one) ? chosen.value.filter((c) => c !== one) : [...chosen.value, one];
   };
@@ -44,6 +43,7 @@ const tagging = (id: string) => () => {
   const keep = (e: Event) => {
     e.preventDefault();
     closeSheet();
+    clearDraft(form);
     tag(id, starred.value, all);
   };
   return (

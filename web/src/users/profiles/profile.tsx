@@ -18,6 +18,7 @@ import { updateProfile } from './update.ts';
 import { ShareLinkRow } from '../start/share-link.tsx';
 import { Username } from './username.tsx';
 import { hasOwnPage } from '../../store/follows.ts';
+import { useDraft } from '../../components/form-drafts.ts';
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);
@@ -97,7 +98,7 @@ interface FieldProps {
 
 /** Field is a text input that saves on blur. If saving fails, it keeps the text and shows the error. */
 function Field({ description, value = '', hint, complete = 'off', among, save }: FieldProps) {
-  const text = useSignal<string | undefined>(undefined);
+  const text = useDraft<string | undefined>('profile', description, undefined);
   const refused = useSignal('');
   const keep = async () => {
     const next = text.value?.trim();

@@ -18,7 +18,6 @@ export const en = {
   offlineWhy: 'This one opens as soon as you are back online.',
   commentsOff: 'Comments are turned off.',
   cannotReply: 'You cannot reply in this thread.',
-  unsentText: 'Your unsent text',
   encryptedNote: 'In an encrypted group, replies also appear in the chat.',
   noThreads: 'No threads yet',
   noThreadsHint: 'Open a message’s menu, and choose Reply in thread.',

@@ -20,7 +20,6 @@ export const zh: Strings = {
   offlineWhy: '恢复连接后会自动打开。',
   commentsOff: '评论已关闭。',
   cannotReply: '你不能在此话题中回复。',
-  unsentText: '你未发送的文字',
   encryptedNote: '在加密群组中，回复也会显示在聊天里。',
   noThreads: '还没有话题',
   noThreadsHint: '打开消息的菜单，选择“在话题中回复”。',
