@@ -126,6 +126,9 @@ cluster-faults: build ## inject faults into real nodes under load; needs root; F
 	bin/kith-faults -kith bin/kith$(if $(MUTANT),-mutants) -mutant '$(MUTANT)' -gateways $(or $(GATEWAYS),0) \
 		-sets $(or $(SETS),1) -split-kills $(or $(SPLIT_KILLS),0) -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
 
+restore-drill: build ## destroy a data directory under load, and restore it; ROUNDS=50, S3=1, SETS=2 (needs S3=1)
+	@$(if $(S3),S3_SERVER=$$($(SCRIPTS)/s3)) node web/test/restore-drill.mjs
+
 soak: ## simulate four months of steady load; PERDAY=n sets the calls per day
 	$(GO_TEST) ./test/features -run 'TestSoak$$' -timeout 0 -perday $(or $(PERDAY),1000) -v
 

@@ -40,6 +40,7 @@ type DB struct {
 
 	committing sync.Mutex // held during a commit; guards group and changes of unsynced; taken before viewMu
 	group      batchWriter
+	onWrite    func([]kv.Write)          // see OnWrite; may be nil
 	unsynced   atomic.Bool               // the WAL ends with unsynced groups from Apply
 	epoch      atomic.Pointer[viewEpoch] // the epoch assigned to new views
 
@@ -249,6 +250,18 @@ func (d *DB) Sync() error {
 	return d.commit([]kv.Write{{Key: lastKey}})
 }
 
+// OnWrite makes the store pass each group to f before it writes the group. f must not retain it.
+func (d *DB) OnWrite(f func(group []kv.Write)) {
+	d.BetweenWrites(func() { d.onWrite = f })
+}
+
+// BetweenWrites calls f while no group is being written. f delays commits, so it must not wait for I/O.
+func (d *DB) BetweenWrites(f func()) {
+	d.committing.Lock()
+	defer d.committing.Unlock()
+	f()
+}
+
 // commit implements Commit. The caller must hold d.committing.
 func (d *DB) commit(group []kv.Write) error { return d.write(group, pebble.Sync) }
 
@@ -258,6 +271,9 @@ func (d *DB) write(group []kv.Write, how *pebble.WriteOptions) error {
 	}
 	if d.cfg.ReadOnly {
 		return ErrReadOnly
+	}
+	if d.onWrite != nil {
+		d.onWrite(group)
 	}
 	if slices.ContainsFunc(group, isRange) {
 		var err error

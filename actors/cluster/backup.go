@@ -41,6 +41,21 @@ func (n *Node) AtOneInstant(ctx context.Context, mark func(shards entity.ShardRa
 	return snapshot.Close()
 }
 
+// RevisionsAtOneInstant returns the revision of every replica set, by set ID, as of one instant. It fails like ConsistentView.
+func (n *Node) RevisionsAtOneInstant(ctx context.Context) (map[uint16]uint64, error) {
+	snapshot, err := n.group.Load().takeGlobalSnapshot(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	revisions := map[uint16]uint64{}
+	for id, rows := range snapshot.sets {
+		if revisions[id], _, err = entity.ReadRevision(rows); err != nil {
+			break
+		}
+	}
+	return revisions, errors.Join(err, snapshot.Close())
+}
+
 // StartCheckpoint starts to write the node's store, as of a log index, to dir. The node applies no entries until
 // the result is sent, so dir should be on the store's disk. It returns nil if the node is already past the index,
 // or does not reach it during a pause of AtOneInstant.

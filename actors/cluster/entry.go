@@ -1,16 +1,13 @@
 package cluster
 
 import (
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"time"
-
-	"google.golang.org/protobuf/encoding/protowire"
 
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // entry is the payload of a Raft log entry. It contains row writes instead of commands, so followers never
@@ -28,7 +25,7 @@ type entry struct {
 
 func (e *entry) encode() ([]byte, error) {
 	b := &e.results
-	carried := &pb.PeerEntry{Writes: encodeWrites(e.writes), Revision: b.Revision, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
+	carried := &pb.PeerEntry{Writes: kv.AppendWrites(nil, e.writes), Revision: b.Revision, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
 	if e.membership != nil {
 		carried.Roster = e.membership.text()
 	}
@@ -89,7 +86,7 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 		return nil, err
 	}
 	e = &entry{results: host.CommitResults{Revision: carried.Revision, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
-	if e.writes, err = decodeWrites(carried.Writes); err != nil {
+	if e.writes, err = kv.DecodeWrites(carried.Writes); err != nil {
 		return nil, err
 	}
 	if e.membership, err = decodeMembership(carried.Roster); err != nil || registry == nil {
@@ -147,59 +144,4 @@ func decodeReply(r *entity.Result, m *entity.Method, out *pb.PeerOutcome) {
 	}
 }
 
-// A write is encoded as a kind byte and a length-prefixed key. Puts add a length-prefixed value, and range
-// deletions an end key. Using a protobuf message instead would cost followers three allocations per write.
-const (
-	putsRow = iota
-	deletesRow
-	deletesRange
-)
-
 var errMalformed = errors.New("malformed message")
-
-func encodeWrites(writes []entity.Write) []byte {
-	size := 0
-	for i := range writes {
-		size += 1 + 2*binary.MaxVarintLen32 + len(writes[i].Key) + len(writes[i].Val) + len(writes[i].End)
-	}
-	b := make([]byte, 0, size)
-	for i := range writes {
-		switch w := &writes[i]; {
-		case w.End != nil:
-			b = protowire.AppendBytes(protowire.AppendBytes(append(b, deletesRange), w.Key), w.End)
-		case w.Val == nil:
-			b = protowire.AppendBytes(append(b, deletesRow), w.Key)
-		default:
-			b = protowire.AppendBytes(protowire.AppendBytes(append(b, putsRow), w.Key), w.Val)
-		}
-	}
-	return b
-}
-
-func decodeWrites(b []byte) (writes []entity.Write, err error) {
-	take := func() []byte {
-		field, n := protowire.ConsumeBytes(b)
-		if n < 0 {
-			n = len(b)
-			err = errMalformed
-		}
-		b = b[n:]
-		return field
-	}
-	for len(b) > 0 && err == nil {
-		kind := b[0]
-		b = b[1:]
-		w := entity.Write{Key: take()}
-		switch kind {
-		case putsRow:
-			w.Val = take()
-		case deletesRange:
-			w.End = take()
-		case deletesRow:
-		default:
-			err = fmt.Errorf("unknown write kind %d", kind)
-		}
-		writes = append(writes, w)
-	}
-	return writes, err
-}

@@ -16,6 +16,7 @@ import (
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/storage"
+	"kith/storage/kv"
 )
 
 // messageSent is the event number of MessageSent, which never changes.
@@ -75,11 +76,11 @@ var everyKindOfWrite = []entity.Write{
 }
 
 func TestEntry_RoundTripsEveryKindOfWrite(t *testing.T) {
-	data := encodeWrites(everyKindOfWrite)
-	if got, err := decodeWrites(data); err != nil || !reflect.DeepEqual(got, everyKindOfWrite) {
+	data := kv.AppendWrites(nil, everyKindOfWrite)
+	if got, err := kv.DecodeWrites(data); err != nil || !reflect.DeepEqual(got, everyKindOfWrite) {
 		t.Errorf("the writes are %#v (%v), want %#v", got, err, everyKindOfWrite)
 	}
-	if got, err := decodeWrites(data[:len(data)-1]); err == nil {
+	if got, err := kv.DecodeWrites(data[:len(data)-1]); err == nil {
 		t.Errorf("without the last byte the writes are %v, want an error", got)
 	}
 }

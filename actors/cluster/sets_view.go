@@ -7,6 +7,7 @@ import (
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/storage/kv"
 )
 
 // A remote scan starts with a small page, because most scans stop early. Later pages are larger.
@@ -155,7 +156,7 @@ func scanPages(lower, upper []byte, reverse bool, yield rowVisitor, fetch func(*
 		if page.Error != nil {
 			return entity.ErrorFromProto(page.Error)
 		}
-		rows, err := decodeWrites(page.Rows)
+		rows, err := kv.DecodeWrites(page.Rows)
 		if err != nil || slices.ContainsFunc(rows, func(row entity.Write) bool { return !yield(row.Key, row.Val) }) || !page.More {
 			return err
 		}
@@ -190,5 +191,5 @@ func readPage(view entity.Reader, req *clusterpb.ReadRows) *clusterpb.ReadResult
 	if err != nil {
 		return &clusterpb.ReadResult{Error: entity.Public(err).Proto()}
 	}
-	return &clusterpb.ReadResult{Rows: encodeWrites(rows), More: full}
+	return &clusterpb.ReadResult{Rows: kv.AppendWrites(nil, rows), More: full}
 }

@@ -16,9 +16,13 @@ type Caller struct {
 	// Limited means that the user has a LIMITED sanction. The gateway sets it, so that enforcement needs no
 	// read. It is false in tells and timers, whose cause has already been checked.
 	Limited bool
-	User    string // public user id (the token's subject); empty for the server itself
-	Number  uint64 // UserNumber(Tenant, User)
-	Device  string // the token's device claim
+	// Repeated means that a restore repeats a revocation. The call has passed its checks once, but the sign-in or confirmation
+	// that they relied on may be lost. It is false in tells and timers.
+	Repeated bool
+
+	User   string // public user id (the token's subject); empty for the server itself
+	Number uint64 // UserNumber(Tenant, User)
+	Device string // the token's device claim
 }
 
 // Ref returns the address of the caller's own entity.

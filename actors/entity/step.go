@@ -79,6 +79,8 @@ type Outcome struct {
 	NextTimer int64 // earliest timer set by the Step, in Unix milliseconds, or 0
 	Swept     []SweepCount
 
+	Revocations []*Call // to commit with AppendRevocation
+
 	UploadBytes    int64 // see Tx.ChargeUpload
 	Usage          Usage
 	ReleasesBudget bool  // see Tx.ReleaseBudget
@@ -169,6 +171,9 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	if len(tx.quotas) > 0 && tx.HasWrites() && !correctsClock {
 		panic("entity: a command that spends a quota must not write")
 	}
+	if c.Method.Revokes && (tx.HasWrites() || len(tx.tells) > 0) {
+		tx.RepeatAfterRestore(c.Caller, c.Req.(Message))
+	}
 	if tx.emptied {
 		return m.emptiedOutcome(tx, reply)
 	}
@@ -185,6 +190,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		NextTimer:   tx.nextTimer,
 		UploadBytes: tx.uploadBytes,
 		Usage:       tx.usage,
+		Revocations: tx.revocations,
 	}
 	out.Writes = m.applyWrites(tx, extra)
 	out.ReleasesBudget = tx.releasesBudget
@@ -200,7 +206,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 func (m *Memory) emptiedOutcome(tx *Tx, reply proto.Message) Outcome {
 	m.requests.replies = replyIndex{}
 	m.sweepAt = 0
-	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.nextTimer, Writes: m.applyWrites(tx, appendOutbox(nil, tx.tells))}
+	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.nextTimer, Revocations: tx.revocations, Writes: m.applyWrites(tx, appendOutbox(nil, tx.tells))}
 }
 
 // run returns the reply of the handler, or the error of the handler or a hook. Public is

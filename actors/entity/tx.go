@@ -55,6 +55,7 @@ type Tx struct {
 	uploadBytes    int64     // charged by this Step
 	releasesBudget bool
 	usage          Usage
+	revocations    []*Call
 
 	// Inline storage for logged and derived. It avoids allocations, since most Steps emit one event.
 	firstLogged  [1]eventRow

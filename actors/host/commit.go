@@ -117,6 +117,9 @@ func (c *Core) Sync(g *Group) error {
 			c.consumers.record(e)
 		}
 		g.writes = append(g.writes, out.Writes...)
+		for _, call := range out.Revocations {
+			g.writes = entity.AppendRevocation(g.writes, call)
+		}
 	}
 	row, journaled := c.consumers.journal.Row(revision)
 	if len(g.writes) > 0 {

@@ -652,12 +652,11 @@ const file_actors_feature_location_accessories_accessories_proto_rawDesc = "" +
 	"\n" +
 	"\x06PAIRED\x10\x01\x12\v\n" +
 	"\aRENAMED\x10\x02\x12\f\n" +
-	"\bUNPAIRED\x10\x03:j\x9a\xb5\x18f\b\xd1\x02\x1a0to show the activity history of your accessories*\vaccessories0\x01@\x01J\x01\x06R\x02idX\x01b\x11accessory_log_ttlr\x02at2\xe9\x02\n" +
+	"\bUNPAIRED\x10\x03:j\x9a\xb5\x18f\b\xd1\x02\x1a0to show the activity history of your accessories*\vaccessories0\x01@\x01J\x01\x06R\x02idX\x01b\x11accessory_log_ttlr\x02at2\xec\x02\n" +
 	"\vAccessories\x12R\n" +
 	"\x04Pair\x12\x1d.kith.v1.PairAccessoryRequest\x1a\x1e.kith.v1.PairAccessoryResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12U\n" +
-	"\x06Rename\x12\x1f.kith.v1.RenameAccessoryRequest\x1a .kith.v1.RenameAccessoryResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12W\n" +
-	"\x06Unpair\x12\x1f.kith.v1.UnpairAccessoryRequest\x1a .kith.v1.UnpairAccessoryResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12V\n" +
+	"\x06Rename\x12\x1f.kith.v1.RenameAccessoryRequest\x1a .kith.v1.RenameAccessoryResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Z\n" +
+	"\x06Unpair\x12\x1f.kith.v1.UnpairAccessoryRequest\x1a .kith.v1.UnpairAccessoryResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12V\n" +
 	"\x04List\x12\x1f.kith.v1.ListAccessoriesRequest\x1a .kith.v1.ListAccessoriesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

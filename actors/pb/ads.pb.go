@@ -2528,14 +2528,13 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"\x12REVIEW_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\f\n" +
 	"\bAPPROVED\x10\x02\x12\f\n" +
-	"\bREJECTED\x10\x03:J\x9a\xb5\x18F\b\xd5\b\x1a!to review, bill and show your ads*\vadvertising0\x01@\x01J\x01\x06R\bcampaignX\x012\xcc\v\n" +
+	"\bREJECTED\x10\x03:J\x9a\xb5\x18F\b\xd5\b\x1a!to review, bill and show your ads*\vadvertising0\x01@\x01J\x01\x06R\bcampaignX\x012\xcf\v\n" +
 	"\x03Ads\x12F\n" +
 	"\x04List\x12\x17.kith.v1.ListAdsRequest\x1a\x18.kith.v1.ListAdsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
 	"\x06Create\x12\x18.kith.v1.CreateAdRequest\x1a\x19.kith.v1.CreateAdResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x98\x02\x01\x12D\n" +
 	"\x04Edit\x12\x16.kith.v1.EditAdRequest\x1a\x17.kith.v1.EditAdResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x98\x02\x01\x12_\n" +
-	"\vAddAudience\x12\x1d.kith.v1.AddAdAudienceRequest\x1a\x1e.kith.v1.AddAdAudienceResponse\"\x11\x8a\xb5\x18\r\b\x01@\x01\x88\x01\x01\xa0\x01\x01\x98\x02\x01\x12I\n" +
-	"\x06Delete\x12\x18.kith.v1.DeleteAdRequest\x1a\x19.kith.v1.DeleteAdResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12>\n" +
+	"\vAddAudience\x12\x1d.kith.v1.AddAdAudienceRequest\x1a\x1e.kith.v1.AddAdAudienceResponse\"\x11\x8a\xb5\x18\r\b\x01@\x01\x88\x01\x01\xa0\x01\x01\x98\x02\x01\x12L\n" +
+	"\x06Delete\x12\x18.kith.v1.DeleteAdRequest\x1a\x19.kith.v1.DeleteAdResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12>\n" +
 	"\x03Pay\x12\x15.kith.v1.PayAdRequest\x1a\x16.kith.v1.PayAdResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12L\n" +
 	"\aRefresh\x12\x1a.kith.v1.RefreshAdsRequest\x1a\x1b.kith.v1.RefreshAdsResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12a\n" +
 	"\rCloseAudience\x12\x1f.kith.v1.CloseAdAudienceRequest\x1a .kith.v1.CloseAdAudienceResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\x88\x01\x01\x12O\n" +

@@ -1935,7 +1935,7 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12!\n" +
 	"\thidden_by\x18\t \x01(\x04B\x04\xb0\xb5\x18\x01R\bhiddenBy\x12\x1b\n" +
 	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
-	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02byJ\x04\b\x05\x10\x06J\x04\b\x06\x10\a2\x86\t\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02byJ\x04\b\x05\x10\x06J\x04\b\x06\x10\a2\x89\t\n" +
 	"\x06Albums\x12a\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12a\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12]\n" +
@@ -1943,8 +1943,8 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\x03Get\x12\x18.kith.v1.GetAlbumRequest\x1a\x19.kith.v1.GetAlbumResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
 	"\x05Items\x12\x1a.kith.v1.AlbumItemsRequest\x1a\x1b.kith.v1.AlbumItemsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12\\\n" +
 	"\x03Add\x12\x1a.kith.v1.AddToAlbumRequest\x1a\x1b.kith.v1.AddToAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12l\n" +
-	"\aCaption\x12 .kith.v1.CaptionAlbumItemRequest\x1a!.kith.v1.CaptionAlbumItemResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12h\n" +
-	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
+	"\aCaption\x12 .kith.v1.CaptionAlbumItemRequest\x1a!.kith.v1.CaptionAlbumItemResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12k\n" +
+	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12b\n" +
 	"\tSetHidden\x12\".kith.v1.SetAlbumItemHiddenRequest\x1a#.kith.v1.SetAlbumItemHiddenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\tScrubPage\x12\x1b.kith.v1.ScrubAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12T\n" +

@@ -4780,7 +4780,7 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x15ForgetAnswersResponse\"1\n" +
 	"\x13RetryStalledRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x16\n" +
-	"\x14RetryStalledResponse2\x98\x13\n" +
+	"\x14RetryStalledResponse2\x9b\x13\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
@@ -4790,8 +4790,8 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x04Stop\x12\x1a.kith.v1.StopAnswerRequest\x1a\x1b.kith.v1.StopAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\x88\x01\x01\x12C\n" +
 	"\x05Grant\x12\x15.kith.v1.GrantRequest\x1a\x16.kith.v1.GrantResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12e\n" +
 	"\n" +
-	"CheckGrant\x12\x1a.kith.v1.CheckGrantRequest\x1a\x1b.kith.v1.CheckGrantResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\x06Revoke\x12\x1b.kith.v1.RevokeGrantRequest\x1a\x1c.kith.v1.RevokeGrantResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12N\n" +
+	"CheckGrant\x12\x1a.kith.v1.CheckGrantRequest\x1a\x1b.kith.v1.CheckGrantResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\x06Revoke\x12\x1b.kith.v1.RevokeGrantRequest\x1a\x1c.kith.v1.RevokeGrantResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xe0\x01\x01\x12N\n" +
 	"\x06Grants\x12\x1a.kith.v1.ListGrantsRequest\x1a\x1b.kith.v1.ListGrantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x05Usage\x12\x19.kith.v1.ListUsageRequest\x1a\x1a.kith.v1.ListUsageResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Y\n" +
 	"\x05Audit\x12\x1a.kith.v1.AuditUsageRequest\x1a\x1a.kith.v1.ListUsageResponse\"\x18\x8a\xb5\x18\x14\b\x01\x12\auser_id(\x01@\x01p\x05\x88\x01\x01\x12U\n" +

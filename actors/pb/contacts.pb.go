@@ -2237,15 +2237,13 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x80\f\n" +
+	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x86\f\n" +
 	"\bContacts\x12K\n" +
-	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
-	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12P\n" +
+	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12V\n" +
+	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12P\n" +
 	"\x04List\x12\x1c.kith.v1.ListContactsRequest\x1a\x1d.kith.v1.ListContactsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x06Import\x12\x1e.kith.v1.ImportContactsRequest\x1a\x1f.kith.v1.ImportContactsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
-	"\x06Forget\x12\x1e.kith.v1.ForgetContactsRequest\x1a\x1f.kith.v1.ForgetContactsResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12[\n" +
+	"\x06Import\x12\x1e.kith.v1.ImportContactsRequest\x1a\x1f.kith.v1.ImportContactsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12X\n" +
+	"\x06Forget\x12\x1e.kith.v1.ForgetContactsRequest\x1a\x1f.kith.v1.ForgetContactsResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12[\n" +
 	"\rListInvitable\x12\x1d.kith.v1.ListInvitableRequest\x1a\x1e.kith.v1.ListInvitableResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\fCountImports\x12\x1c.kith.v1.CountImportsRequest\x1a\x1d.kith.v1.CountImportsResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12j\n" +
 	"\x0fGetImportCounts\x12\x1f.kith.v1.GetImportCountsRequest\x1a .kith.v1.GetImportCountsResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12S\n" +

@@ -1841,14 +1841,15 @@ const file_actors_feature_location_encounters_encounters_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05waved\x18\x03 \x01(\bR\x05waved\x12$\n" +
 	"\vwaved_at_me\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\twavedAtMe:S\x9a\xb5\x18O\b\xcc\x02\x1a\"to show who you crossed paths with*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at2\xfd\t\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at2\x80\n" +
+	"\n" +
 	"\n" +
 	"Encounters\x12V\n" +
 	"\x06Report\x12\x1e.kith.v1.ReportMeetingsRequest\x1a\x1f.kith.v1.ReportMeetingsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListEncountersRequest\x1a\x1f.kith.v1.ListEncountersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12C\n" +
 	"\x04Wave\x12\x14.kith.v1.WaveRequest\x1a\x15.kith.v1.WaveResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x01@\x01\x88\x01\x01\x98\x02\x01\x12Z\n" +
-	"\x06Forget\x12\x1f.kith.v1.ForgetEncounterRequest\x1a .kith.v1.ForgetEncounterResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12R\n" +
+	"\b\x01@\x01\x88\x01\x01\x98\x02\x01\x12]\n" +
+	"\x06Forget\x12\x1f.kith.v1.ForgetEncounterRequest\x1a .kith.v1.ForgetEncounterResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\xe0\x01\x01\x12R\n" +
 	"\aCompare\x12\x1c.kith.v1.CompareWordsRequest\x1a\x1d.kith.v1.CompareWordsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x06(\x01@\x01\x12T\n" +
 	"\aRetract\x12\x1c.kith.v1.RetractWordsRequest\x1a\x1d.kith.v1.RetractWordsResponse\"\f\x8a\xb5\x18\b\b\x06(\x010\x01@\x01\x12<\n" +

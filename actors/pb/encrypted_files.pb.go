@@ -1158,7 +1158,7 @@ const file_actors_feature_messaging_files_encrypted_files_proto_rawDesc = "" +
 	"\buploader\x18\v \x01(\x04R\buploader\x12\x18\n" +
 	"\acounted\x18\f \x01(\bR\acounted:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x01\"z\n" +
 	"\x10OwnEncryptedFile\x12\x14\n" +
-	"\x05bytes\x18\x01 \x01(\x04R\x05bytes:P\x9a\xb5\x18L\b\xd9\x06\x1a\x1dto enforce your storage limit*\x1bfiles/encrypted_attachments0\x01@\x01J\x01\bR\x02idX\x012\x85\n" +
+	"\x05bytes\x18\x01 \x01(\x04R\x05bytes:P\x9a\xb5\x18L\b\xd9\x06\x1a\x1dto enforce your storage limit*\x1bfiles/encrypted_attachments0\x01@\x01J\x01\bR\x02idX\x012\x88\n" +
 	"\n" +
 	"\x0eEncryptedFiles\x12Z\n" +
 	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12_\n" +
@@ -1172,8 +1172,8 @@ const file_actors_feature_messaging_files_encrypted_files_proto_rawDesc = "" +
 	"\bProgress\x12%.kith.v1.EncryptedFileProgressRequest\x1a\x1d.kith.v1.FileProgressResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12]\n" +
 	"\x06Finish\x12#.kith.v1.FinishEncryptedFileRequest\x1a\x1b.kith.v1.FinishFileResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12j\n" +
 	"\x06Cancel\x12%.kith.v1.CancelEncryptedUploadRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01\x12`\n" +
-	"\x06Locate\x12#.kith.v1.LocateEncryptedFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12h\n" +
-	"\x06Remove\x12#.kith.v1.RemoveEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01\x12Z\n" +
+	"\x06Locate\x12#.kith.v1.LocateEncryptedFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12k\n" +
+	"\x06Remove\x12#.kith.v1.RemoveEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\x05shard(\x010\x01@\x01\xe0\x01\x01\x12Z\n" +
 	"\x06Review\x12$.kith.v1.ReviewEncryptedFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
 	"\x06Expire\x12#.kith.v1.ExpireEncryptedFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x95\x02\xaa\xb6\x18\xaa\x01\n" +
 	"-to deliver the attachments of encrypted chats\x1aVчтобы доставлять вложения зашифрованных чатов\"!用于传递加密聊天的附件\xaa\xb6\x18R\n" +

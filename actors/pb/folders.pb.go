@@ -969,14 +969,13 @@ const file_actors_feature_chats_folders_folders_proto_rawDesc = "" +
 	"\x0eFoldersChanged:\v\x92\xb5\x18\a\b\xb0\x06\x10\x02\x18\x01\"\x8e\x01\n" +
 	"\vChatFolders\x12-\n" +
 	"\afolders\x18\x01 \x03(\v2\x13.kith.v1.ChatFolderR\afolders\x12\x17\n" +
-	"\alast_id\x18\x02 \x01(\x04R\x06lastId:7\x9a\xb5\x183\b\xb8\x04\x1a\x1fto sort your chats into folders*\afolders0\x01@\x01X\x012\xf9\x03\n" +
+	"\alast_id\x18\x02 \x01(\x04R\x06lastId:7\x9a\xb5\x183\b\xb8\x04\x1a\x1fto sort your chats into folders*\afolders0\x01@\x01X\x012\xfc\x03\n" +
 	"\aFolders\x12O\n" +
 	"\x06Create\x12\x1c.kith.v1.CreateFolderRequest\x1a\x1d.kith.v1.CreateFolderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12O\n" +
 	"\x06Update\x12\x1c.kith.v1.UpdateFolderRequest\x1a\x1d.kith.v1.UpdateFolderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12^\n" +
 	"\vChangeChats\x12!.kith.v1.ChangeFolderChatsRequest\x1a\".kith.v1.ChangeFolderChatsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12I\n" +
-	"\x04Move\x12\x1a.kith.v1.MoveFolderRequest\x1a\x1b.kith.v1.MoveFolderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Q\n" +
-	"\x06Delete\x12\x1c.kith.v1.DeleteFolderRequest\x1a\x1d.kith.v1.DeleteFolderResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12N\n" +
+	"\x04Move\x12\x1a.kith.v1.MoveFolderRequest\x1a\x1b.kith.v1.MoveFolderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12T\n" +
+	"\x06Delete\x12\x1c.kith.v1.DeleteFolderRequest\x1a\x1d.kith.v1.DeleteFolderResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListFoldersRequest\x1a\x1c.kith.v1.ListFoldersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\xba\x05\xaa\xb6\x18 \n" +
 	"\afolders\x1a\n" +
 	"папки\"\t文件夹\xaa\xb6\x18\x90\x01\n" +

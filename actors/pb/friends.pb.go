@@ -2685,7 +2685,7 @@ const file_actors_feature_users_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xdf\v\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xe2\v\n" +
 	"\aFriends\x12X\n" +
 	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12Z\n" +
 	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12S\n" +
@@ -2694,9 +2694,8 @@ const file_actors_feature_users_friends_friends_proto_rawDesc = "" +
 	"\aDecline\x12\x1d.kith.v1.DeclineFriendRequest\x1a\x1e.kith.v1.DeclineFriendResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12W\n" +
 	"\bWithdraw\x12\x1e.kith.v1.WithdrawFriendRequest\x1a\x1f.kith.v1.WithdrawFriendResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Q\n" +
-	"\x06Remove\x12\x1c.kith.v1.RemoveFriendRequest\x1a\x1d.kith.v1.RemoveFriendResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12F\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12T\n" +
+	"\x06Remove\x12\x1c.kith.v1.RemoveFriendRequest\x1a\x1d.kith.v1.RemoveFriendResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12F\n" +
 	"\x03Tag\x12\x19.kith.v1.TagFriendRequest\x1a\x1a.kith.v1.TagFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListFriendsRequest\x1a\x1c.kith.v1.ListFriendsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
 	"\bRequests\x12\".kith.v1.ListFriendRequestsRequest\x1a#.kith.v1.ListFriendRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +

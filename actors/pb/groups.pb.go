@@ -5521,7 +5521,7 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xfe.\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x9c/\n" +
 	"\x06Groups\x12R\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12P\n" +
 	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12Z\n" +
@@ -5536,29 +5536,29 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x0fVoidInvitations\x12\x1f.kith.v1.VoidInvitationsRequest\x1a .kith.v1.VoidInvitationsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
 	"\vInvitations\x12\x1b.kith.v1.InvitationsRequest\x1a\x1c.kith.v1.InvitationsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12m\n" +
-	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12S\n" +
-	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12X\n" +
-	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12S\n" +
-	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12U\n" +
-	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12[\n" +
-	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12e\n" +
+	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12V\n" +
+	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12[\n" +
+	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12S\n" +
+	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12X\n" +
+	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12^\n" +
+	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12e\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x98\x02\x02\x12\x7f\n" +
 	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\"+\x8a\xb5\x18'\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\x98\x02\x02\x12a\n" +
 	"\fUsernameLost\x12!.kith.v1.GroupUsernameLostRequest\x1a\".kith.v1.GroupUsernameLostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12t\n" +
-	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"3\x8a\xb5\x18/\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\x13conversation.delete\x12o\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12w\n" +
+	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"6\x8a\xb5\x182\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\x13conversation.delete\xe0\x01\x01\x12o\n" +
 	"\n" +
 	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12n\n" +
 	"\n" +
-	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12p\n" +
+	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12s\n" +
 	"\n" +
-	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12p\n" +
+	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12s\n" +
 	"\n" +
-	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12g\n" +
-	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12k\n" +
+	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12j\n" +
+	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12k\n" +
 	"\bSetTitle\x12\x1e.kith.v1.SetMemberTitleRequest\x1a\x1f.kith.v1.SetMemberTitleResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\x12z\n" +
-	"\rSetAttributes\x12#.kith.v1.SetMemberAttributesRequest\x1a$.kith.v1.SetMemberAttributesResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\x12j\n" +
-	"\bRestrict\x12\x1e.kith.v1.RestrictMemberRequest\x1a\x1f.kith.v1.RestrictMemberResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Y\n" +
+	"\rSetAttributes\x12#.kith.v1.SetMemberAttributesRequest\x1a$.kith.v1.SetMemberAttributesResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\x12m\n" +
+	"\bRestrict\x12\x1e.kith.v1.RestrictMemberRequest\x1a\x1f.kith.v1.RestrictMemberResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12Y\n" +
 	"\fSanctionEnds\x12\x1c.kith.v1.SanctionEndsRequest\x1a\x1d.kith.v1.SanctionEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12`\n" +
 	"\tAskToJoin\x12\x19.kith.v1.AskToJoinRequest\x1a\x1a.kith.v1.AskToJoinResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12y\n" +
 	"\x0fWithdrawRequest\x12#.kith.v1.WithdrawJoinRequestRequest\x1a$.kith.v1.WithdrawJoinRequestResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12o\n" +
@@ -5570,9 +5570,9 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"CreateLink\x12 .kith.v1.CreateInviteLinkRequest\x1a!.kith.v1.CreateInviteLinkResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12j\n" +
 	"\x05Links\x12\x1f.kith.v1.ListInviteLinksRequest\x1a .kith.v1.ListInviteLinksResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12h\n" +
-	"\vPreviewLink\x12!.kith.v1.PreviewInviteLinkRequest\x1a\x16.kith.v1.InviteSummary\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12p\n" +
+	"\vPreviewLink\x12!.kith.v1.PreviewInviteLinkRequest\x1a\x16.kith.v1.InviteSummary\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12s\n" +
 	"\n" +
-	"RevokeLink\x12 .kith.v1.RevokeInviteLinkRequest\x1a!.kith.v1.RevokeInviteLinkResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12_\n" +
+	"RevokeLink\x12 .kith.v1.RevokeInviteLinkRequest\x1a!.kith.v1.RevokeInviteLinkResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12_\n" +
 	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12S\n" +
 	"\n" +
 	"AuditReply\x12\x1a.kith.v1.AuditReplyRequest\x1a\x1b.kith.v1.AuditReplyResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12W\n" +

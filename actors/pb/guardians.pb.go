@@ -1503,7 +1503,7 @@ const file_actors_feature_identity_guardians_guardians_proto_rawDesc = "" +
 	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x03 \x01(\x03R\texpiresAt:W\x9a\xb5\x18S\b\xea\x01\x1a3to match a guardian with the minor who invited them0\x01@\x01X\x01j\auser_idr\n" +
-	"expires_at2\x94\a\n" +
+	"expires_at2\x97\a\n" +
 	"\tGuardians\x12U\n" +
 	"\x06Invite\x12\x1e.kith.v1.InviteGuardianRequest\x1a\x1f.kith.v1.InviteGuardianResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12^\n" +
@@ -1512,8 +1512,8 @@ const file_actors_feature_identity_guardians_guardians_proto_rawDesc = "" +
 	"\x06Accept\x12\x1e.kith.v1.AcceptGuardianRequest\x1a\x1f.kith.v1.AcceptGuardianResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x04\x12\x04code@\x01\x12T\n" +
 	"\x04List\x12\x1d.kith.v1.ListGuardiansRequest\x1a\x1e.kith.v1.ListGuardiansResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12H\n" +
-	"\x05Allow\x12\x19.kith.v1.AllowWardRequest\x1a\x1a.kith.v1.AllowWardResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12]\n" +
-	"\bWithdraw\x12 .kith.v1.WithdrawGuardianRequest\x1a!.kith.v1.WithdrawGuardianResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12d\n" +
+	"\x05Allow\x12\x19.kith.v1.AllowWardRequest\x1a\x1a.kith.v1.AllowWardResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12`\n" +
+	"\bWithdraw\x12 .kith.v1.WithdrawGuardianRequest\x1a!.kith.v1.WithdrawGuardianResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xe0\x01\x01\x12d\n" +
 	"\tStoreCode\x12!.kith.v1.StoreGuardianCodeRequest\x1a\".kith.v1.StoreGuardianCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04code(\x01@\x01\x12^\n" +
 	"\x05Check\x12\x1d.kith.v1.CheckGuardianRequest\x1a\x1e.kith.v1.CheckGuardianResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12]\n" +
 	"\vSetGuardian\x12\x1b.kith.v1.SetGuardianRequest\x1a\x1c.kith.v1.SetGuardianResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x12Q\n" +

@@ -1689,11 +1689,11 @@ const file_actors_feature_automation_inline_inline_proto_rawDesc = "" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12!\n" +
 	"\fusage_rating\x18\x03 \x01(\x01R\vusageRating\x12\x19\n" +
-	"\brated_at\x18\x04 \x01(\x03R\aratedAt:x\x9a\xb5\x18t\b\xb0\b\x1aTto remember which inline bots you allowed, and to suggest the ones that you use most*\vinline_bots0\x01@\x01J\x01\x06R\x03botX\x012\x8f\n" +
+	"\brated_at\x18\x04 \x01(\x03R\aratedAt:x\x9a\xb5\x18t\b\xb0\b\x1aTto remember which inline bots you allowed, and to suggest the ones that you use most*\vinline_bots0\x01@\x01J\x01\x06R\x03botX\x012\x92\n" +
 	"\n" +
 	"\x06Inline\x12U\n" +
-	"\x05Allow\x12\x1e.kith.v1.AllowInlineBotRequest\x1a\x1f.kith.v1.AllowInlineBotResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\xc8\x01\x01\x12Z\n" +
-	"\x06Revoke\x12\x1f.kith.v1.RevokeInlineBotRequest\x1a .kith.v1.RevokeInlineBotResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12T\n" +
+	"\x05Allow\x12\x1e.kith.v1.AllowInlineBotRequest\x1a\x1f.kith.v1.AllowInlineBotResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\xc8\x01\x01\x12]\n" +
+	"\x06Revoke\x12\x1f.kith.v1.RevokeInlineBotRequest\x1a .kith.v1.RevokeInlineBotResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListInlineBotsRequest\x1a\x1f.kith.v1.ListInlineBotsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
 	"\x05Query\x12\x1b.kith.v1.InlineQueryRequest\x1a\x1c.kith.v1.InlineQueryResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12X\n" +
 	"\tThumbnail\x12\x1f.kith.v1.InlineThumbnailRequest\x1a .kith.v1.InlineThumbnailResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12P\n" +

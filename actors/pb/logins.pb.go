@@ -3871,7 +3871,7 @@ const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xe8\x12\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xeb\x12\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -3887,8 +3887,8 @@ const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
 	"\fSignInDevice\x12\x1c.kith.v1.SignInDeviceRequest\x1a\x1d.kith.v1.SignInDeviceResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12G\n" +
 	"\x06Rotate\x12\x16.kith.v1.RotateRequest\x1a\x17.kith.v1.RotateResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12U\n" +
-	"\aConfirm\x12\x1c.kith.v1.ConfirmLoginRequest\x1a\x1d.kith.v1.ConfirmLoginResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12c\n" +
-	"\x0fStoreCredential\x12\x1f.kith.v1.StoreCredentialRequest\x1a .kith.v1.StoreCredentialResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12W\n" +
+	"\aConfirm\x12\x1c.kith.v1.ConfirmLoginRequest\x1a\x1d.kith.v1.ConfirmLoginResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12f\n" +
+	"\x0fStoreCredential\x12\x1f.kith.v1.StoreCredentialRequest\x1a .kith.v1.StoreCredentialResponse\"\x10\x8a\xb5\x18\f\b\x01(\x01@\x01\xd8\x01\x01\xe0\x01\x01\x12W\n" +
 	"\bNameLost\x12\x1d.kith.v1.LoginNameLostRequest\x1a\x1e.kith.v1.LoginNameLostResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\tMayRename\x12\x19.kith.v1.MayRenameRequest\x1a\x1a.kith.v1.MayRenameResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\x06Remind\x12\x1e.kith.v1.RemindOfDeviceRequest\x1a\x1f.kith.v1.RemindOfDeviceResponse\"\n" +

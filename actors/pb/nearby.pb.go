@@ -1626,12 +1626,11 @@ const file_actors_feature_location_nearby_nearby_proto_rawDesc = "" +
 	"\x0eDistrictPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:S\x9a\xb5\x18O\b\xa9\x02\x1a4to let people nearby find you while you’re visible0\x01@\x01J\x02\x06\x03R\x04areaR\x04userX\x01\"\x86\x01\n" +
 	"\vNearbyQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:T\x9a\xb5\x18P\b\xaa\x02\x1a/to limit how many locations you can search from*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x91\b\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:T\x9a\xb5\x18P\b\xaa\x02\x1a/to limit how many locations you can search from*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x94\b\n" +
 	"\x06Nearby\x12L\n" +
 	"\x04Show\x12\x1a.kith.v1.ShowNearbyRequest\x1a\x1b.kith.v1.ShowNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12L\n" +
-	"\x04Move\x12\x1a.kith.v1.MoveNearbyRequest\x1a\x1b.kith.v1.MoveNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12O\n" +
-	"\x04Hide\x12\x1a.kith.v1.HideNearbyRequest\x1a\x1b.kith.v1.HideNearbyResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x010\x01@\x01H\x01P\x01\x12O\n" +
+	"\x04Move\x12\x1a.kith.v1.MoveNearbyRequest\x1a\x1b.kith.v1.MoveNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12R\n" +
+	"\x04Hide\x12\x1a.kith.v1.HideNearbyRequest\x1a\x1b.kith.v1.HideNearbyResponse\"\x11\x8a\xb5\x18\r\b\x010\x01@\x01H\x01P\x01\xe0\x01\x01\x12O\n" +
 	"\x05State\x12\x1b.kith.v1.NearbyStateRequest\x1a\x1c.kith.v1.NearbyStateResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
 	"\x04Find\x12\x1a.kith.v1.FindNearbyRequest\x1a\x1b.kith.v1.FindNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12U\n" +
 	"\aRecheck\x12\x1d.kith.v1.RecheckNearbyRequest\x1a\x1e.kith.v1.RecheckNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12^\n" +

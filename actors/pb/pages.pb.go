@@ -2222,18 +2222,18 @@ const file_actors_feature_community_pages_pages_proto_rawDesc = "" +
 	"\fFollowCounts\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xe9\f\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xef\f\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
 	"\x03Get\x12\x17.kith.v1.GetPageRequest\x1a\x18.kith.v1.GetPageResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12Q\n" +
-	"\x06Follow\x12\x16.kith.v1.FollowRequest\x1a\x17.kith.v1.FollowResponse\"\x16\x8a\xb5\x18\x12\b\x02\x12\auser_id@\x01X\x01\x98\x02\x01\x12V\n" +
-	"\bUnfollow\x12\x18.kith.v1.UnfollowRequest\x1a\x19.kith.v1.UnfollowResponse\"\x15\x8a\xb5\x18\x11\b\x02\x12\auser_id0\x01@\x01X\x01\x12b\n" +
+	"\x06Follow\x12\x16.kith.v1.FollowRequest\x1a\x17.kith.v1.FollowResponse\"\x16\x8a\xb5\x18\x12\b\x02\x12\auser_id@\x01X\x01\x98\x02\x01\x12Y\n" +
+	"\bUnfollow\x12\x18.kith.v1.UnfollowRequest\x1a\x19.kith.v1.UnfollowResponse\"\x18\x8a\xb5\x18\x14\b\x02\x12\auser_id0\x01@\x01X\x01\xe0\x01\x01\x12b\n" +
 	"\bRequests\x12\".kith.v1.ListFollowRequestsRequest\x1a#.kith.v1.ListFollowRequestsResponse\"\r\x8a\xb5\x18\x06\b\x02@\x01X\x01\x90\x02\x01\x12U\n" +
 	"\x06Accept\x12\x1e.kith.v1.AcceptFollowerRequest\x1a\x1f.kith.v1.AcceptFollowerResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12Z\n" +
-	"\aDecline\x12\x1f.kith.v1.DeclineFollowerRequest\x1a .kith.v1.DeclineFollowerResponse\"\f\x8a\xb5\x18\b\b\x020\x01@\x01X\x01\x12W\n" +
-	"\x06Remove\x12\x1e.kith.v1.RemoveFollowerRequest\x1a\x1f.kith.v1.RemoveFollowerResponse\"\f\x8a\xb5\x18\b\b\x020\x01@\x01X\x01\x12b\n" +
+	"\aDecline\x12\x1f.kith.v1.DeclineFollowerRequest\x1a .kith.v1.DeclineFollowerResponse\"\f\x8a\xb5\x18\b\b\x020\x01@\x01X\x01\x12Z\n" +
+	"\x06Remove\x12\x1e.kith.v1.RemoveFollowerRequest\x1a\x1f.kith.v1.RemoveFollowerResponse\"\x0f\x8a\xb5\x18\v\b\x020\x01@\x01X\x01\xe0\x01\x01\x12b\n" +
 	"\tFollowers\x12\x1d.kith.v1.ListFollowersRequest\x1a\x1e.kith.v1.ListFollowersResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12]\n" +
 	"\bFollowed\x12\x1c.kith.v1.ListFollowedRequest\x1a\x1d.kith.v1.ListFollowedResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12h\n" +
 	"\vCheckAccess\x12\x1f.kith.v1.CheckPageAccessRequest\x1a .kith.v1.CheckPageAccessResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +

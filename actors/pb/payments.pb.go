@@ -3916,15 +3916,15 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x05SAVED\x10\x01\x12\f\n" +
 	"\bDELETING\x10\x02\x12\v\n" +
 	"\aDELETED\x10\x03\x12\x13\n" +
-	"\x0fDELETION_FAILED\x10\x04:s\x9a\xb5\x18o\b\xbb\b\x1aBto use and delete the cards that you saved with a payment provider*\x14payments/saved_cards0\x01@\x01J\x01\x06X\x01j\auser_id2\x8b\x13\n" +
+	"\x0fDELETION_FAILED\x10\x04:s\x9a\xb5\x18o\b\xbb\b\x1aBto use and delete the cards that you saved with a payment provider*\x14payments/saved_cards0\x01@\x01J\x01\x06X\x01j\auser_id2\x8e\x13\n" +
 	"\bPayments\x12Q\n" +
 	"\x04Form\x12\x1b.kith.v1.PaymentFormRequest\x1a\x1c.kith.v1.PaymentFormResponse\"\x0e\x8a\xb5\x18\a\b\x04@\x01\xb8\x01\x01\x90\x02\x01\x12T\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginPaymentRequest\x1a\x1d.kith.v1.BeginPaymentResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x04@\x01\x88\x01\x01\xb8\x01\x01\x12W\n" +
 	"\bCheckout\x12\x1f.kith.v1.PaymentCheckoutRequest\x1a .kith.v1.PaymentCheckoutResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12]\n" +
 	"\bGetOrder\x12\x1f.kith.v1.GetPaymentOrderRequest\x1a .kith.v1.GetPaymentOrderResponse\"\x0e\x8a\xb5\x18\a\b\x04@\x01\xb8\x01\x01\x90\x02\x01\x12^\n" +
-	"\x05Saved\x12 .kith.v1.SavedPaymentDataRequest\x1a!.kith.v1.SavedPaymentDataResponse\"\x10\x8a\xb5\x18\t\b\x04@\x01P\x01\xb8\x01\x01\x90\x02\x01\x12c\n" +
-	"\x06Forget\x12!.kith.v1.ForgetPaymentDataRequest\x1a\".kith.v1.ForgetPaymentDataResponse\"\x12\x8a\xb5\x18\x0e\b\x040\x01@\x01P\x01\x88\x01\x01\xb8\x01\x01\x12f\n" +
+	"\x05Saved\x12 .kith.v1.SavedPaymentDataRequest\x1a!.kith.v1.SavedPaymentDataResponse\"\x10\x8a\xb5\x18\t\b\x04@\x01P\x01\xb8\x01\x01\x90\x02\x01\x12f\n" +
+	"\x06Forget\x12!.kith.v1.ForgetPaymentDataRequest\x1a\".kith.v1.ForgetPaymentDataResponse\"\x15\x8a\xb5\x18\x11\b\x040\x01@\x01P\x01\x88\x01\x01\xb8\x01\x01\xe0\x01\x01\x12f\n" +
 	"\vSetProvider\x12\".kith.v1.SetPaymentProviderRequest\x1a\x1c.kith.v1.PaymentProviderInfo\"\x15\x8a\xb5\x18\x11\b\x01\x12\x06bot_id@\x01x\x06\x88\x01\x01\x12d\n" +
 	"\vGetProvider\x12\".kith.v1.GetPaymentProviderRequest\x1a\x1c.kith.v1.PaymentProviderInfo\"\x13\x8a\xb5\x18\f\b\x01\x12\x06bot_id@\x01\x90\x02\x01\x12Q\n" +
 	"\x0ePrepareInvoice\x12\x1e.kith.v1.PrepareInvoiceRequest\x1a\x10.kith.v1.Invoice\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +

@@ -814,12 +814,11 @@ const file_actors_feature_chats_directs_personal_links_proto_rawDesc = "" +
 	"\x05photo\x18\x03 \x01(\tR\x05photo\"\x92\x01\n" +
 	"\fPersonalLink\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x18\n" +
-	"\arevoked\x18\x02 \x01(\bR\arevoked:X\x9a\xb5\x18T\b\xba\x01\x1a<to let people start a chat with you through your invite link*\vinvite_link0\x01@\x01X\x012\xc4\x04\n" +
+	"\arevoked\x18\x02 \x01(\bR\arevoked:X\x9a\xb5\x18T\b\xba\x01\x1a<to let people start a chat with you through your invite link*\vinvite_link0\x01@\x01X\x012\xc7\x04\n" +
 	"\rPersonalLinks\x12U\n" +
 	"\x03Get\x12\x1f.kith.v1.GetPersonalLinkRequest\x1a .kith.v1.GetPersonalLinkResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12^\n" +
-	"\x06Create\x12\".kith.v1.CreatePersonalLinkRequest\x1a#.kith.v1.CreatePersonalLinkResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x98\x02\x01\x12]\n" +
-	"\x06Revoke\x12\".kith.v1.RevokePersonalLinkRequest\x1a#.kith.v1.RevokePersonalLinkResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12a\n" +
+	"\x06Create\x12\".kith.v1.CreatePersonalLinkRequest\x1a#.kith.v1.CreatePersonalLinkResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x98\x02\x01\x12`\n" +
+	"\x06Revoke\x12\".kith.v1.RevokePersonalLinkRequest\x1a#.kith.v1.RevokePersonalLinkResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12a\n" +
 	"\aResolve\x12#.kith.v1.ResolvePersonalLinkRequest\x1a$.kith.v1.ResolvePersonalLinkResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12U\n" +
 	"\aPreview\x12#.kith.v1.PreviewPersonalLinkRequest\x1a\x16.kith.v1.InviteSummary\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\x05Check\x12!.kith.v1.CheckPersonalLinkRequest\x1a\".kith.v1.CheckPersonalLinkResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x012k\n" +

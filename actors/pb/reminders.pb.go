@@ -774,11 +774,10 @@ const file_actors_feature_messaging_reminders_reminders_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf1\x05\x10\x02\x18\x01\"\xb8\x01\n" +
 	"\bReminder\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x19\n" +
-	"\bfired_at\x18\x02 \x01(\x03R\afiredAt:\x80\x01\x9a\xb5\x18|\b\xf8\x03\x1a3to remind you about a message at the time you chose*\treminders0\x01@\x01J\x02\x06\x06R\fconversationR\amessageX\x01b\freminder_ttlr\bfired_at2\xbd\x03\n" +
+	"\bfired_at\x18\x02 \x01(\x03R\afiredAt:\x80\x01\x9a\xb5\x18|\b\xf8\x03\x1a3to remind you about a message at the time you chose*\treminders0\x01@\x01J\x02\x06\x06R\fconversationR\amessageX\x01b\freminder_ttlr\bfired_at2\xc0\x03\n" +
 	"\tReminders\x12J\n" +
-	"\x03Set\x12\x1b.kith.v1.SetReminderRequest\x1a\x1c.kith.v1.SetReminderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
-	"\x06Cancel\x12\x1e.kith.v1.CancelReminderRequest\x1a\x1f.kith.v1.CancelReminderResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12R\n" +
+	"\x03Set\x12\x1b.kith.v1.SetReminderRequest\x1a\x1c.kith.v1.SetReminderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12X\n" +
+	"\x06Cancel\x12\x1e.kith.v1.CancelReminderRequest\x1a\x1f.kith.v1.CancelReminderResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12R\n" +
 	"\x04List\x12\x1d.kith.v1.ListRemindersRequest\x1a\x1e.kith.v1.ListRemindersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x04Fire\x12\x1c.kith.v1.FireReminderRequest\x1a\x1d.kith.v1.FireReminderResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12f\n" +
 	"\x05Quote\x12\x1d.kith.v1.ReminderQuoteRequest\x1a\x1e.kith.v1.ReminderQuoteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"

@@ -815,13 +815,13 @@ const file_actors_feature_moderation_reports_reports_proto_rawDesc = "" +
 	"\x12LogRemovalResponse\"\x1d\n" +
 	"\x0eReportsChanged:\v\x92\xb5\x18\a\b\xe6\x04\x10\x03\x18\x01\"e\n" +
 	"\vReportQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:3\x9a\xb5\x18/\b\xf4\x02\x1a$to limit how many reports you submit0\x01@\x01X\x012\xbe\x03\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:3\x9a\xb5\x18/\b\xf4\x02\x1a$to limit how many reports you submit0\x01@\x01X\x012\xc1\x03\n" +
 	"\aReports\x12K\n" +
 	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12f\n" +
 	"\x05Quote\x12\x1d.kith.v1.QuoteReportedRequest\x1a\x1e.kith.v1.QuoteReportedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12P\n" +
-	"\x05Route\x12\x1b.kith.v1.RouteReportRequest\x1a\x1c.kith.v1.RouteReportResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
-	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
+	"\x05Route\x12\x1b.kith.v1.RouteReportRequest\x1a\x1c.kith.v1.RouteReportResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
+	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xe0\x01\x01\x12S\n" +
 	"\n" +
 	"LogRemoval\x12\x1a.kith.v1.LogRemovalRequest\x1a\x1b.kith.v1.LogRemovalResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 

@@ -1984,7 +1984,7 @@ const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\x05since\x18\x02 \x01(\x03R\x05since:g\x9a\xb5\x18c\b\xb0\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01X\x01\"\xc0\x01\n" +
 	"\x11FrequentForgotten\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\x7f\x9a\xb5\x18{\b\xb1\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x9c\b\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\x7f\x9a\xb5\x18{\b\xb1\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x9f\b\n" +
 	"\x06Search\x12^\n" +
 	"\bMessages\x12\x1e.kith.v1.SearchMessagesRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01\xa8\x01\x01\xb0\x01\x01\x90\x02\x01\x12k\n" +
@@ -1992,9 +1992,8 @@ const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\x05Names\x12\x1b.kith.v1.SearchNamesRequest\x1a\x1c.kith.v1.SearchNamesResponse\"\x16\x8a\xb5\x18\x0f\b\x01@\x01\x9a\x01\x05words\xa8\x01\x01\x90\x02\x01\x12U\n" +
 	"\aMembers\x12\x1d.kith.v1.SearchMembersRequest\x1a\x1e.kith.v1.SearchMembersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
 	"\bFrequent\x12\x18.kith.v1.FrequentRequest\x1a\x19.kith.v1.FrequentResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
-	"\vSetFrequent\x12\x1b.kith.v1.SetFrequentRequest\x1a\x1c.kith.v1.SetFrequentResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12]\n" +
-	"\x0eForgetFrequent\x12\x1e.kith.v1.ForgetFrequentRequest\x1a\x1f.kith.v1.ForgetFrequentResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12_\n" +
+	"\vSetFrequent\x12\x1b.kith.v1.SetFrequentRequest\x1a\x1c.kith.v1.SetFrequentResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12`\n" +
+	"\x0eForgetFrequent\x12\x1e.kith.v1.ForgetFrequentRequest\x1a\x1f.kith.v1.ForgetFrequentResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12_\n" +
 	"\x04Part\x12\x1a.kith.v1.SearchPartRequest\x1a\x1b.kith.v1.SearchPartResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
 	"\aThreads\x12\x1d.kith.v1.SearchThreadsRequest\x1a\x1e.kith.v1.SearchThreadsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
 	"\x05Title\x12\x1b.kith.v1.SearchTitleRequest\x1a\x1a.kith.v1.FoundConversation\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +

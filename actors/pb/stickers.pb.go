@@ -1622,23 +1622,21 @@ const file_actors_feature_messaging_stickers_stickers_proto_rawDesc = "" +
 	"\x0eStickerLibrary\x12'\n" +
 	"\x0finstalled_packs\x18\x01 \x03(\tR\x0einstalledPacks\x12'\n" +
 	"\x0frecent_stickers\x18\x02 \x03(\tR\x0erecentStickers\x12\x1d\n" +
-	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:G\x9a\xb5\x18C\b\x9a\x06\x1a.to sync your sticker packs and recent stickers*\bstickers0\x01@\x01X\x012\xf5\t\n" +
+	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:G\x9a\xb5\x18C\b\x9a\x06\x1a.to sync your sticker packs and recent stickers*\bstickers0\x01@\x01X\x012\xfe\t\n" +
 	"\bStickers\x12P\n" +
 	"\x04List\x12\x1c.kith.v1.ListStickersRequest\x1a\x1d.kith.v1.ListStickersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
 	"\aGetPack\x12\x1e.kith.v1.GetStickerPackRequest\x1a\x1f.kith.v1.GetStickerPackResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12]\n" +
 	"\n" +
 	"CreatePack\x12!.kith.v1.CreateStickerPackRequest\x1a\".kith.v1.CreateStickerPackResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12]\n" +
 	"\n" +
-	"UpdatePack\x12!.kith.v1.UpdateStickerPackRequest\x1a\".kith.v1.UpdateStickerPackResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12_\n" +
+	"UpdatePack\x12!.kith.v1.UpdateStickerPackRequest\x1a\".kith.v1.UpdateStickerPackResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12b\n" +
 	"\n" +
-	"DeletePack\x12!.kith.v1.DeleteStickerPackRequest\x1a\".kith.v1.DeleteStickerPackResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12\\\n" +
+	"DeletePack\x12!.kith.v1.DeleteStickerPackRequest\x1a\".kith.v1.DeleteStickerPackResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12\\\n" +
 	"\aInstall\x12\".kith.v1.InstallStickerPackRequest\x1a#.kith.v1.InstallStickerPackResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12d\n" +
 	"\tUninstall\x12$.kith.v1.UninstallStickerPackRequest\x1a%.kith.v1.UninstallStickerPackResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12d\n" +
-	"\vClearRecent\x12#.kith.v1.ClearRecentStickersRequest\x1a$.kith.v1.ClearRecentStickersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12{\n" +
-	"\bTakeDown\x12#.kith.v1.TakeDownStickerPackRequest\x1a$.kith.v1.TakeDownStickerPackResponse\"$\x8a\xb5\x18 \b\x04(\x010\x01@\x01p\x05\xd2\x01\x13sticker_pack.remove\x12c\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12g\n" +
+	"\vClearRecent\x12#.kith.v1.ClearRecentStickersRequest\x1a$.kith.v1.ClearRecentStickersResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12~\n" +
+	"\bTakeDown\x12#.kith.v1.TakeDownStickerPackRequest\x1a$.kith.v1.TakeDownStickerPackResponse\"'\x8a\xb5\x18#\b\x04(\x010\x01@\x01p\x05\xd2\x01\x13sticker_pack.remove\xe0\x01\x01\x12c\n" +
 	"\bReadPack\x12\x1f.kith.v1.ReadStickerPackRequest\x1a .kith.v1.ReadStickerPackResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12W\n" +
 	"\x04Find\x12\x1b.kith.v1.FindStickerRequest\x1a\x1c.kith.v1.FindStickerResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\x05Purge\x12 .kith.v1.PurgeStickerPackRequest\x1a!.kith.v1.PurgeStickerPackResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +

@@ -1252,13 +1252,13 @@ const file_actors_feature_platform_tenants_tenants_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\rR\x06number:D\x9a\xb5\x18@\b\x83\x06\x1a)to apply changes to tenants on every node0\x03@\x01J\x01\x06R\aversionX\x01\"u\n" +
 	"\fTenantCounts\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x18\n" +
-	"\atenants\x18\x02 \x01(\rR\atenants:1\x9a\xb5\x18-\b\x84\x06\x1a\"to count tenants and their changes0\x03@\x01X\x012\xbe\x05\n" +
+	"\atenants\x18\x02 \x01(\rR\atenants:1\x9a\xb5\x18-\b\x84\x06\x1a\"to count tenants and their changes0\x03@\x01X\x012\xc4\x05\n" +
 	"\aTenants\x12Q\n" +
 	"\x06Create\x12\x1c.kith.v1.CreateTenantRequest\x1a\x1d.kith.v1.CreateTenantResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12J\n" +
-	"\x03Set\x12\x19.kith.v1.SetTenantRequest\x1a\x1a.kith.v1.SetTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12V\n" +
-	"\aSuspend\x12\x1d.kith.v1.SuspendTenantRequest\x1a\x1e.kith.v1.SuspendTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
-	"\x06Resume\x12\x1c.kith.v1.ResumeTenantRequest\x1a\x1d.kith.v1.ResumeTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
+	"\x03Set\x12\x19.kith.v1.SetTenantRequest\x1a\x1a.kith.v1.SetTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Y\n" +
+	"\aSuspend\x12\x1d.kith.v1.SuspendTenantRequest\x1a\x1e.kith.v1.SuspendTenantResponse\"\x0f\x8a\xb5\x18\v\b\x04(\x010\x01@\x01\xe0\x01\x01\x12V\n" +
+	"\x06Resume\x12\x1c.kith.v1.ResumeTenantRequest\x1a\x1d.kith.v1.ResumeTenantResponse\"\x0f\x8a\xb5\x18\v\b\x04(\x010\x01@\x01\xe0\x01\x01\x12S\n" +
 	"\x06Expire\x12\x1c.kith.v1.ExpireTenantRequest\x1a\x1d.kith.v1.ExpireTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
 	"\x06Delete\x12\x1c.kith.v1.DeleteTenantRequest\x1a\x1d.kith.v1.DeleteTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12k\n" +
 	"\x0eFinishDeletion\x12$.kith.v1.FinishTenantDeletionRequest\x1a%.kith.v1.FinishTenantDeletionResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12P\n" +

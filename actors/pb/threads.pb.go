@@ -1680,7 +1680,7 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\rlast_reply_at\x18\x03 \x01(\x03R\vlastReplyAt:\v\x92\xb5\x18\a\b\xfb\x04\x10\x03\x18\x01\"\x8f\x01\n" +
 	"\x0eThreadFollower\x12\x14\n" +
 	"\x05muted\x18\x01 \x01(\bR\x05muted:g\x9a\xb5\x18c\b\x86\x03\x1a7to notify you of replies in the threads that you follow*\x1cconversations/<id>/following0\x01@\x01J\x01\x02X\x01\"\\\n" +
-	"\x0fThreadNoticeDue:I\x9a\xb5\x18E\b\x87\x03\x1a7to notify you of replies in the threads that you follow0\x01@\x01J\x01\x02X\x012\xb3\n" +
+	"\x0fThreadNoticeDue:I\x9a\xb5\x18E\b\x87\x03\x1a7to notify you of replies in the threads that you follow0\x01@\x01J\x01\x02X\x012\xb6\n" +
 	"\n" +
 	"\aThreads\x12^\n" +
 	"\x04Open\x12\x19.kith.v1.GetThreadRequest\x1a\x1a.kith.v1.GetThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12a\n" +
@@ -1688,8 +1688,8 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"\fSetFollowing\x12\x1c.kith.v1.FollowThreadRequest\x1a\x17.kith.v1.ThreadResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x12f\n" +
 	"\bMarkRead\x12\x1e.kith.v1.MarkThreadReadRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id0\x01@\x01\x90\x01\x01\xc0\x01\x01\x12m\n" +
 	"\bDescribe\x12\x1e.kith.v1.DescribeThreadRequest\x1a\x1f.kith.v1.DescribeThreadResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x90\x02\x01\x12`\n" +
-	"\aSetName\x12\x1d.kith.v1.SetThreadNameRequest\x1a\x17.kith.v1.ThreadResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12c\n" +
-	"\x05Clear\x12\x1b.kith.v1.ClearThreadRequest\x1a\x1c.kith.v1.ClearThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id(\x010\x01@\x01p\x05\x12`\n" +
+	"\aSetName\x12\x1d.kith.v1.SetThreadNameRequest\x1a\x17.kith.v1.ThreadResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12f\n" +
+	"\x05Clear\x12\x1b.kith.v1.ClearThreadRequest\x1a\x1c.kith.v1.ClearThreadResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\x0fconversation_id(\x010\x01@\x01p\x05\xe0\x01\x01\x12`\n" +
 	"\x05State\x12\x1b.kith.v1.ThreadStateRequest\x1a\x17.kith.v1.ThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12h\n" +
 	"\vRootAuthors\x12\x1b.kith.v1.RootAuthorsRequest\x1a\x1c.kith.v1.RootAuthorsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01\x12Y\n" +
 	"\bAnnounce\x12\x1e.kith.v1.AnnounceThreadRequest\x1a\x1f.kith.v1.AnnounceThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +

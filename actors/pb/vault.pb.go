@@ -691,13 +691,12 @@ const file_actors_feature_e2ee_vault_vault_proto_rawDesc = "" +
 	"\n" +
 	"updated_at\x18\x04 \x01(\x03R\tupdatedAt\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x05 \x01(\x03R\texpiresAt:X\x9a\xb5\x18T\b\xd0\x06\x1a9to store encrypted data for your devices, such as backups*\x05vault0\x01@\x01J\x01\bR\x04nameX\x012\x9c\x03\n" +
+	"expires_at\x18\x05 \x01(\x03R\texpiresAt:X\x9a\xb5\x18T\b\xd0\x06\x1a9to store encrypted data for your devices, such as backups*\x05vault0\x01@\x01J\x01\bR\x04nameX\x012\x9f\x03\n" +
 	"\x05Vault\x12L\n" +
 	"\x03Put\x12\x1c.kith.v1.PutVaultItemRequest\x1a\x1d.kith.v1.PutVaultItemResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12E\n" +
 	"\x03Get\x12\x1c.kith.v1.GetVaultItemRequest\x1a\x13.kith.v1.VaultEntry\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
-	"\x04List\x12\x19.kith.v1.ListVaultRequest\x1a\x1a.kith.v1.ListVaultResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
-	"\x06Delete\x12\x1f.kith.v1.DeleteVaultItemRequest\x1a .kith.v1.DeleteVaultItemResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Y\n" +
+	"\x04List\x12\x19.kith.v1.ListVaultRequest\x1a\x1a.kith.v1.ListVaultResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\x06Delete\x12\x1f.kith.v1.DeleteVaultItemRequest\x1a .kith.v1.DeleteVaultItemResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12Y\n" +
 	"\x06Expire\x12\x1f.kith.v1.ExpireVaultItemRequest\x1a .kith.v1.ExpireVaultItemResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xbe\x03\xaa\xb6\x18D\n" +
 	"\x05vault\x1a-зашифрованное хранилище\"\f加密存储\xaa\xb6\x18\x1c\n" +
 	"\x04data\x1a\fданные\"\x06数据\xaa\xb6\x187\n" +

@@ -2,6 +2,7 @@
 //
 // A backup consists of a store checkpoint, the uploaded files, the key fingerprints and a manifest. An
 // encrypted backup also has the keyring and the encrypted signing keys, but never a key holder's key.
+// Between backups, a Spool records each commit, and a Shipper moves it to the Log at the same destination.
 // Package server creates backups, and package cli restores them.
 package backup
 
@@ -17,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/storage/keyfile"
+	"kith/storage/keyring"
 )
 
 const (
@@ -34,6 +36,9 @@ const (
 	manifestFile = MetaDir + "/backup.json"
 )
 
+// FormatTime returns a time as kith restore prints it, and as its --at flag accepts it.
+func FormatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
 // Info describes a backup. Its JSON encoding is the backup's manifest.
 type Info struct {
 	Name   string    `json:"name"`
@@ -47,6 +52,14 @@ type Info struct {
 	Damaged   bool  `json:"damaged,omitempty"`     // the store was damaged, or the manifest is unreadable
 	LostFiles int64 `json:"lost_files,omitempty"`  // uploaded files that were missing or damaged
 	FilesInS3 bool  `json:"files_in_s3,omitempty"` // uploaded files are in files.s3, and not in the backup
+
+	// These fields are empty unless a log continues the backup.
+	History     string            `json:"history,omitempty"`
+	Revisions   map[uint16]uint64 `json:"revisions,omitempty"`   // by set ID; the checkpoint may be a little newer
+	LogBytes    int64             `json:"log_bytes,omitempty"`   // the sum of Segment.Total over the sets, at the start
+	Destination string            `json:"destination,omitempty"` // where the server wrote it, and writes the log
+	Node        string            `json:"node,omitempty"`
+	Key         keyring.ID        `json:"key,omitempty"` // the active data key of Node
 
 	UploadID string `json:"upload_id,omitempty"` // identifies the backup, and its directory in the bucket
 	Sets     []Set  `json:"sets,omitempty"`      // only in a bucket, and not for backups from version 1.0
@@ -63,6 +76,8 @@ type Set struct {
 	Bytes    int64             `json:"bytes"`
 	Uploaded int64             `json:"uploaded"` // bytes that no earlier backup had
 	Index    string            `json:"index"`    // SHA-256 of the list of files, in hex
+
+	Revision uint64 `json:"revision,omitempty"` // of the checkpoint; only with several sets
 }
 
 // WriteManifest measures the backup in dir, sets Parts and Bytes, and writes the manifest durably.

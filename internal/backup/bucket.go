@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path"
 	"slices"
@@ -202,12 +201,7 @@ func (s *Bucket) readManifestAt(ctx context.Context, key string) (b Info, err er
 }
 
 func (s *Bucket) read(ctx context.Context, key string) ([]byte, error) {
-	body, err := s.s3.Get(ctx, key)
-	if err != nil {
-		return nil, err
-	}
-	text, err := io.ReadAll(io.LimitReader(body, maxReadBytes))
-	return text, errors.Join(err, body.Close())
+	return readBlob(ctx, s.s3, key, maxReadBytes)
 }
 
 func manifestKey(name string) string { return manifestsDir + name + ".json" }

@@ -14,7 +14,8 @@ import (
 // Config is the [backup] section of the configuration.
 type Config struct {
 	// Schedule is a cron expression in UTC, such as "0 3 * * *", "@daily" or "@every 6h". For another
-	// time zone, write "CRON_TZ=Europe/Berlin 0 3 * * *". Default: no scheduled backups.
+	// time zone, write "CRON_TZ=Europe/Berlin 0 3 * * *". It adds checkpoints to those that
+	// continuous backup takes by itself. Default: none.
 	Schedule string `toml:"schedule"`
 	// Dir is the backup directory, which should be on a different disk from the data. With S3, it is only
 	// used to stage uploads. Default: <data_dir>/backups.

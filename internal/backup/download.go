@@ -83,7 +83,7 @@ func (s *Bucket) downloadSet(ctx context.Context, b Info, set Set, dir string) e
 		if !filepath.IsLocal(f.Path) {
 			return fmt.Errorf("the backup contains an invalid path: %q", f.Path)
 		}
-		hash, err := s.downloadFile(ctx, f.Key, filepath.Join(dir, f.Path))
+		hash, err := downloadBlob(ctx, s.s3, f.Key, filepath.Join(dir, f.Path))
 		if errors.Is(err, objects.ErrNotFound) || err == nil && f.SHA256 != "" && hash != f.SHA256 {
 			damaged.Store(&f)
 			return nil
@@ -101,12 +101,12 @@ func (s *Bucket) downloadSet(ctx context.Context, b Info, set Set, dir string) e
 	return nil
 }
 
-// downloadFile copies an object to a new file, and returns its SHA-256 in hex.
-func (s *Bucket) downloadFile(ctx context.Context, key, to string) (string, error) {
+// downloadBlob copies an object to a new file, and returns its SHA-256 in hex.
+func downloadBlob(ctx context.Context, blobs blobStore, key, to string) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return "", err
 	}
-	body, err := s.s3.Get(ctx, key)
+	body, err := blobs.Get(ctx, key)
 	if err != nil {
 		return "", err
 	}

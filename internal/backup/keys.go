@@ -15,14 +15,15 @@ const signingKeysFile = MetaDir + "/signing-keys"
 
 // WriteKeys adds the keyring and the encrypted signing keys to the backup in dir. keys must not be nil.
 func WriteKeys(dir string, keys *keyring.Keyring, signing map[string][]byte) error {
-	text, err := json.Marshal(signing)
-	if err != nil {
-		return err
-	}
 	if err := keys.SaveTo(filepath.Join(dir, MetaDir)); err != nil {
 		return err
 	}
-	return keyfile.Make(filepath.Join(dir, signingKeysFile), keys.Seal(text))
+	return keyfile.Replace(filepath.Join(dir, signingKeysFile), sealSigningKeys(keys, signing))
+}
+
+func sealSigningKeys(keys *keyring.Keyring, signing map[string][]byte) []byte {
+	text, _ := json.Marshal(signing) // The type cannot fail to encode.
+	return keys.Seal(text)
 }
 
 // ReadSigningKeys returns the signing keys of the backup in dir, by tenant. keys is nil for an unencrypted

@@ -44,7 +44,7 @@ func (r Repository) List(ctx context.Context) ([]Info, error) {
 // Delete removes a backup that List returned. An interrupted deletion leaves an unfinished backup.
 // Call Bucket.DeleteUnused afterward to free the space in a bucket.
 func (r Repository) Delete(ctx context.Context, b Info) error {
-	if strings.HasPrefix(b.Location, S3Prefix) {
+	if b.inBucket() {
 		return r.Bucket.delete(ctx, b)
 	}
 	if err := os.Rename(b.Location, b.Location+UnfinishedSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -62,17 +62,23 @@ func (r Repository) listFolder() ([]Info, error) {
 	for _, e := range entries {
 		dir := filepath.Join(r.Dir, e.Name())
 		isStore, _ := storage.IsStore(dir) // An unreadable directory is not a usable backup.
-		folder, err := e.Info()
-		if err != nil || !isStore || !e.IsDir() || strings.HasSuffix(dir, UnfinishedSuffix) {
-			continue
+		if isStore && e.IsDir() && !strings.HasSuffix(dir, UnfinishedSuffix) {
+			all = append(all, ReadDirectory(dir))
 		}
-		b, err := ReadManifest(dir)
-		if err != nil {
-			b = Info{At: folder.ModTime().UTC(), Damaged: true}
-		}
-		all = append(all, b.foundAs(e.Name(), dir))
 	}
 	return all, err
+}
+
+// ReadDirectory describes the backup in dir. Without a readable manifest, it is Damaged, and has the directory's time.
+func ReadDirectory(dir string) Info {
+	b, err := ReadManifest(dir)
+	if err != nil {
+		b = Info{Damaged: true}
+		if folder, err := os.Stat(dir); err == nil {
+			b.At = folder.ModTime().UTC()
+		}
+	}
+	return b.foundAs(filepath.Base(dir), dir)
 }
 
 // foundAs returns b with the name and location where it was found. A renamed backup becomes Named.

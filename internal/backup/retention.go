@@ -17,6 +17,17 @@ func LastSuccess(all []Info, store string, now time.Time) time.Time {
 	return time.Time{}
 }
 
+// NewestOf returns the newest undamaged backup at the destination that the log of a history continues. all must be sorted
+// newest first.
+func (r Repository) NewestOf(all []Info, history string, now time.Time) (Info, bool) {
+	for _, b := range all {
+		if b.History == history && b.inBucket() == (r.Bucket != nil) && !b.Damaged && b.At.Sub(now) <= maxClockSkew {
+			return b, true
+		}
+	}
+	return Info{}, false
+}
+
 // Expired returns a store's backups that exceed Keep or MaxAge. all must be sorted newest first.
 //
 // It always keeps the newest undamaged backup, and the newest backup with no lost files. Keep ignores named backups.

@@ -144,6 +144,12 @@ func (s *Bucket) Finish(ctx context.Context, u Upload, sets []Set) error {
 	b.Sets = sets
 	b.Parts = 0
 	b.Bytes = 0
+	if len(sets) > 1 {
+		b.Revisions = map[uint16]uint64{}
+		for _, set := range sets {
+			b.Revisions[set.Shards.First] = set.Revision
+		}
+	}
 	for _, set := range sets {
 		b.Parts += set.Files - 1
 		b.Bytes += set.Bytes

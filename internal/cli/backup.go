@@ -45,8 +45,8 @@ func (BackupCmd) Help() string {
   kith backup before-upgrade    # expires only after backup.max_age
   kith backup list
 
-The server stays online and writes the backup to backup.s3 or backup.dir. To back up automatically, set
-backup.schedule.
+The server stays online and writes the backup to backup.s3 or backup.dir. From then on, it also ships every
+commit there, and takes new backups by itself.
 
 A backup contains every acknowledged write and all uploaded files, except files stored in files.s3. It is
 encrypted like the store. Save the encryption key and the configuration separately: without the key, no backup
@@ -200,6 +200,9 @@ func (c *BackupDeleteCmd) Execute(out io.Writer) error {
 		return fmt.Errorf("%d backups match %q; use the first column of kith backup list", len(all), c.Name)
 	}
 	if err := repo.Delete(context.Background(), all[0]); err != nil {
+		return err
+	}
+	if err := repo.TrimLogs(context.Background()); err != nil {
 		return err
 	}
 	if _, err := fmt.Fprintln(out, "deleted", all[0].Location); err != nil || repo.Bucket == nil {

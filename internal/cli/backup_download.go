@@ -31,7 +31,12 @@ type download struct {
 	set      *uint16 // nil merges all replica sets into one store
 	partial  bool    // accept an incomplete backup
 	dest     string  // see UnlockFlags.unlock
+
+	// replay may change the directory of each replica set before they are merged. It may be nil.
+	replay func(ctx context.Context, dirs []string) error
 }
+
+var errNoBucket = usage("to use an S3 backup, specify s3:NAME and a --config file with a [backup.s3] section")
 
 // run downloads the backup into scratch and calls use with the backup's directory. It deletes scratch before and after.
 func (d download) run(scratch string, use func(dir string) error) (err error) {
@@ -46,7 +51,7 @@ func (d download) run(scratch string, use func(dir string) error) (err error) {
 	}
 	name := strings.TrimPrefix(d.location, backup.S3Prefix)
 	if repo.Bucket == nil || strings.Contains(name, "/") {
-		return usage("to use an S3 backup, specify s3:NAME and a --config file with a [backup.s3] section")
+		return errNoBucket
 	}
 	if err := errors.Join(os.RemoveAll(scratch), keyfile.MakeFolder(scratch)); err != nil {
 		return err
@@ -61,6 +66,11 @@ func (d download) run(scratch string, use func(dir string) error) (err error) {
 		return fmt.Errorf("download %s: %w; use another backup, or kith restore --salvage", d.location, err)
 	case err != nil && !errors.Is(err, backup.ErrIncomplete):
 		return fmt.Errorf("download %s: %w", d.location, err)
+	}
+	if d.replay != nil {
+		if err := d.replay(ctx, dirs); err != nil {
+			return err
+		}
 	}
 	dir := dirs[0]
 	if len(dirs) > 1 {

@@ -32,8 +32,11 @@ type RestoreCmd struct {
 	StoreFlags
 	UnlockFlags
 
-	Src  string `arg:"" help:"Backup directory, s3:NAME, or a stopped server's data directory or store."`
-	Dest string `arg:"" help:"Data directory to restore into. It must not contain a store."`
+	Src  string `arg:"" optional:"" help:"A backup destination (a directory, or s3:), one backup in it, or a stopped server's data directory. Default: the configured destination."`
+	Dest string `arg:"" optional:"" help:"Data directory to restore into. It must not contain a store. Default: data_dir."`
+
+	At           string `placeholder:"TIME" help:"Restore the state of this time, such as \"2026-03-01 14:30\" (UTC), or \"latest\". Default: the latest point of a destination, or the time of one backup."`
+	KeepSessions bool   `help:"Do not make users sign in again, even if the log may lack later sign-outs."`
 
 	ReplicaSet *uint16 `placeholder:"ID" help:"Restore only this replica set of a backup in S3. Default: merge all sets into a single server."`
 
@@ -52,23 +55,26 @@ type RestoreCmd struct {
 
 	shards   entity.ShardRange // of the source; set by verify
 	prepared bool              // all checks have passed, so Dest may have changed
+	log      *logReport        // nil unless the source is a backup
 }
 
 // Help returns the detailed help for `kith restore`.
 func (RestoreCmd) Help() string {
 	return `Examples:
 
+  kith restore --config kith.toml
+  kith restore --config kith.toml --at "2026-03-01 14:30"
+  kith restore /backups /var/lib/kith --key-file saved.key
   kith restore /backups/2026-03-01 /var/lib/kith --key-file saved.key
-  kith serve --data-dir /var/lib/kith
-  kith restore s3:2026-03-01-030000 /var/lib/kith --config kith.toml
-  kith restore s3:2026-03-01-030000 /var/lib/kith --config kith.toml --replica-set 32
+  kith restore s3: /var/lib/kith --config kith.toml --replica-set 32
   kith restore --files-dir /srv/files /backups/2026-03-01 /var/lib/kith
   kith restore --rehearsal /backups/2026-03-01 /tmp/try
   kith restore --salvage ./data ./saved
   kith restore --encrypt ./data ./encrypted
 
-Clients detect the restore and resync automatically. Users who were erased after the backup are erased again at
-startup, based on the erased.txt file next to the backup.
+A restore applies the log of commits to the newest backup, and stops before any gap. If it ends at an earlier point,
+the server repeats every later sign-out, password change, ban, block, deletion and erasure before it serves clients.
+If the log is missing or may be incomplete, all users must sign in again. Clients resync automatically.
 
 If the original server is still in use, always pass --rehearsal. Otherwise the copy notifies real users and
 deletes files that the original needs.
@@ -83,9 +89,7 @@ DEST/fingerprints. The server then generates new keys, which signs everyone out.
 If you have no usable backup, --salvage recovers the readable parts of a damaged store. It skips every row that a
 damaged block may have changed, which can be most of the store if the block is recent. Add --older to use older
 versions of those rows instead. This can leave rows inconsistent and bring back deleted messages, including
-messages of users erased since the last purge.
-
-` + rollbackWarning
+messages of users erased since the last purge.`
 }
 
 // Run implements `kith restore`.
@@ -98,6 +102,7 @@ type restoreReport struct {
 	Verified bool   `json:"verified"`
 	storage.CopyProgress
 	Objects httpapi.BackupFiles `json:"objects"`
+	Log     *logReport          `json:"log,omitempty"`
 }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
@@ -116,21 +121,46 @@ func (c *RestoreCmd) execute(out, terminal io.Writer) error {
 	if c.Rehearsal && c.FilesDir != "" {
 		return usage("--rehearsal always restores files into DEST, so it cannot be used with --files-dir")
 	}
-	if c.ReplicaSet != nil && (c.Rehearsal || c.Salvage || !strings.HasPrefix(c.Src, backup.S3Prefix)) {
-		return usage("--replica-set needs a backup in S3, and cannot be used with --rehearsal or --salvage")
+	if c.Salvage && c.At != "" {
+		return usage("--salvage cannot be used with --at")
 	}
-	if !strings.HasPrefix(c.Src, backup.S3Prefix) {
-		return c.restore(c.Src, out, terminal)
+	cfg, err := c.load()
+	if err != nil {
+		return err
 	}
+	c.Dest = cmp.Or(c.Dest, cfg.DataDir)
 	if err := datadir.MayRestore(c.Dest); err != nil {
 		return err
 	}
+	ctx := context.Background()
+	point, err := c.findPoint(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	inBucket := point != nil && strings.HasPrefix(point.backup.Location, backup.S3Prefix)
+	if c.ReplicaSet != nil && (c.Rehearsal || c.Salvage || !inBucket) {
+		return usage("--replica-set needs a backup in S3, and cannot be used with --rehearsal or --salvage")
+	}
+	if point == nil {
+		return c.restore(c.Src, out, terminal)
+	}
+	c.Src = point.backup.Location
 	if !pathExists(c.Dest) {
 		defer os.Remove(c.Dest) //nolint:errcheck // It succeeds only if the restore was refused, which leaves Dest empty.
 	}
-	scratch := filepath.Join(c.Dest, keyfile.TempPrefix+"download") // On the same disk, so that files can be hard-linked.
+	replay := c.newRollForward(cfg, point, filepath.Join(c.Dest, keyfile.TempPrefix+"download")) // On the same disk, so that files can be hard-linked.
+	restore := func(dir string) error {
+		c.log = &replay.report
+		c.log.Gap = cmp.Or(point.doubt(), c.log.Gap)
+		c.log.SignInAgain = c.log.Gap != "" && !c.KeepSessions
+		return c.restore(dir, out, terminal)
+	}
+	if !inBucket {
+		return replay.fromDirectory(ctx, restore)
+	}
 	d := download{StoreFlags: c.StoreFlags, UnlockFlags: c.UnlockFlags, location: c.Src, set: c.ReplicaSet, partial: c.NoVerify || c.Salvage, dest: c.Dest}
-	return d.run(scratch, func(dir string) error { return c.restore(dir, out, terminal) })
+	d.replay = replay.fromDownload
+	return d.run(replay.scratch, restore)
 }
 
 // restore restores from src, which is Src or its downloaded copy.
@@ -158,6 +188,9 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if err := c.restoreKeys(from.Dir, plan, terminal); err != nil {
 		return fmt.Errorf("restore the keys: %w", err)
 	}
+	if err := c.restoreRevocations(plan.keys); err != nil {
+		return err
+	}
 	// Restore the files before the store, whose presence marks the restore as complete.
 	objects, err := c.restoreFiles(from.Dir, terminal)
 	if err != nil {
@@ -174,16 +207,19 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 		return err
 	}
 	if c.JSON {
-		return printJSON(out, restoreReport{From: c.Src, DataDir: c.Dest, Verified: !c.NoVerify, CopyProgress: done, Objects: objects})
+		return printJSON(out, restoreReport{From: c.Src, DataDir: c.Dest, Verified: !c.NoVerify, CopyProgress: done, Objects: objects, Log: c.log})
 	}
-	note := rollbackWarning
-	if c.Rehearsal {
-		note = datadir.RehearsalNote
+	text := fmt.Sprintf("restored the store (%s)%s", humanize.IBytes(uint64(done.Bytes)), c.howToStart(objects))
+	if c.log != nil {
+		text += "\n\n" + c.log.describe()
 	}
 	if c.shards != entity.AllShards {
-		note = replicaSetNote + "\n\n" + note
+		text += "\n\n" + replicaSetNote
 	}
-	_, err = fmt.Fprintf(out, "restored the store (%s)%s\n\n%s\n", humanize.IBytes(uint64(done.Bytes)), c.howToStart(objects), note)
+	if c.Rehearsal {
+		text += "\n\n" + datadir.RehearsalNote
+	}
+	_, err = fmt.Fprintln(out, text)
 	return err
 }
 
@@ -193,11 +229,11 @@ func (c *RestoreCmd) prepare(src string, terminal io.Writer) (from unlockedStore
 	if err != nil {
 		return from, nil, err
 	}
-	if err := datadir.MayRestore(c.Dest); err != nil {
-		return from, nil, err
-	}
 	if from, err = c.unlock(cfg, src, c.Dest); err != nil {
 		return from, nil, err
+	}
+	if c.log != nil {
+		from.lostFiles = c.log.LostFiles
 	}
 	if plan, err = c.planKeys(cfg, from); err != nil {
 		return from, nil, err
@@ -227,7 +263,22 @@ func (c *RestoreCmd) markReplicaSet(src string) error {
 	if err != nil {
 		return err
 	}
-	return keyfile.Replace(marker, []byte(manifest.UploadID))
+	return keyfile.Replace(marker, []byte(manifest.UploadID+" "+backup.FormatTime(c.log.RestoredTo))) // All sets must have the same.
+}
+
+// restoreRevocations tells the server at its first start what it must repeat, and whether anything is unknown.
+func (c *RestoreCmd) restoreRevocations(keys *keyring.Keyring) error {
+	log := cmp.Or(c.log, new(logReport))
+	if err := keyfile.MakeFolder(c.Dest); err != nil {
+		return err
+	}
+	if err := datadir.WriteRevocations(c.Dest, keys, log.revocations); err != nil {
+		return err
+	}
+	if log.SignInAgain {
+		return datadir.MarkIncompleteRestore(c.Dest, log.RestoredTo)
+	}
+	return datadir.ClearIncompleteRestore(c.Dest) // It may be left from an interrupted restore.
 }
 
 // howToStart returns the end of the summary line: the restored file count and the command that starts the
@@ -248,11 +299,6 @@ func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
 
 const replicaSetNote = `Start the node of set 0 first, with cluster.listen but without cluster.join. For each other set, run kith cluster
 invite on that node, and set cluster.join to the invitation. The nodes serve clients once all sets have joined.`
-
-// rollbackWarning warns about the security-relevant changes that a restore rolls back.
-const rollbackWarning = `A restore rolls back all changes made after the backup, except erasures. Signed-out devices are signed in again,
-old passwords and revoked server keys work again, and newer account deletion requests are lost.
-Notify your users and review kith key list.`
 
 func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
 	var err error
@@ -447,6 +493,9 @@ func (c *RestoreCmd) salvage(from, to storage.Location, objects httpapi.BackupFi
 		if _, err := fmt.Fprintln(out, text); err != nil {
 			return err
 		}
+	}
+	if c.log != nil {
+		fmt.Fprintln(terminal, c.log.describe())
 	}
 	if len(result.Lost) > 0 {
 		fmt.Fprintln(terminal, afterSalvage)

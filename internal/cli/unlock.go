@@ -27,6 +27,8 @@ type unlockedStore struct {
 	isBackup bool
 	dataDir  string          // the data directory that contains it, or ""
 	holders  keyring.Holders // the holders that opened Keys
+
+	lostFiles []string // objects that are known to be missing, and are not reported again
 }
 
 // unlock opens the keyring of the store or backup in dir, and writes nothing. It looks for the default key file

@@ -229,7 +229,7 @@ func verify(store unlockedStore, filesDir string, terminal io.Writer, found func
 	})
 	if err == nil && !report.Damaged && part.Shards == entity.AllShards {
 		var unread error
-		report.FilesChecked, unread = verifyObjects(registry, view, store.Dir, filesDir, problem)
+		report.FilesChecked, unread = verifyObjects(registry, view, store, filesDir, problem)
 		if unread != nil {
 			problem(entity.Problem{Text: "cannot check uploaded files: " + unread.Error()})
 		}
@@ -267,12 +267,12 @@ func problemOf(p entity.Problem) verifyProblem {
 
 // verifyObjects reports each referenced object that is missing, truncated or corrupted. It returns false
 // if the objects could not be checked because they are in S3 or a custom files.dir.
-func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDir string, problem func(entity.Problem)) (checked bool, err error) {
-	dir, err := objectsBeside(store, filesDir)
+func verifyObjects(registry *entity.Registry, rows entity.Reader, store unlockedStore, filesDir string, problem func(entity.Problem)) (checked bool, err error) {
+	dir, err := objectsBeside(store.Dir, filesDir)
 	if err != nil {
 		return false, err
 	}
-	manifest, noManifest := backup.ReadManifest(store)
+	manifest, noManifest := backup.ReadManifest(store.Dir)
 	here := noManifest == nil && !manifest.FilesInS3 || filesDir != "" || dir != "" && datadir.HasAnyFile(dir)
 	var source objects.Store
 	if dir != "" {
@@ -282,6 +282,9 @@ func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDi
 	}
 	checked = true
 	reported := map[string]bool{}
+	for _, name := range store.lostFiles {
+		reported[name] = true
+	}
 	err = feature.Objects(registry, rows, func(o feature.Object) error {
 		switch name := files.Name(o.Tenant, o.Name); {
 		case o.Bytes == 0 || reported[name]:

@@ -24,6 +24,7 @@ const (
 	Uploads       = "uploads"
 	Index         = "index" // the search index
 	Backups       = "backups"
+	Backlog       = "backlog" // commits and files that continuous backup has not shipped yet
 	Certificates  = "certificates"
 	Keys          = "keys"
 	Fingerprints  = "fingerprints" // key fingerprints, kept outside Keys to detect lost keys
@@ -46,7 +47,7 @@ const (
 var besideStore = []string{
 	Keys, Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
 	TenantsFile, RehearsalFile, RestoredSetFile, KeyVerifiedFile, KeyNetworksFile, keyring.FileName, keyring.CopyName,
-	Store + storage.TempSuffix, "lost+found", IncompleteRestoreFile,
+	Backlog, RevocationsFile, Store + storage.TempSuffix, "lost+found", IncompleteRestoreFile,
 }
 
 // MayRestore returns an error unless dir is a safe restore destination. It may be absent, empty, or a data

@@ -45,13 +45,19 @@ groups:
         expr: kith_backup_overdue_seconds > 2 * 3600
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The last successful backup is too old. Check backup.schedule and the log."}
+        annotations: {summary: "The last successful backup is too old. Check the destination and the log."}
+
+      - alert: KithBackupLagging
+        expr: kith_backup_lag_seconds > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Continuous backup is more than a minute behind. Check the destination and the log."}
 
       - alert: KithBackupMissing
         expr: kith_backup_last_success_timestamp_seconds == 0
         for: 6h
         labels: {severity: warning}
-        annotations: {summary: "The server has no backup, or cannot list its backups. Check backup.schedule and the log."}
+        annotations: {summary: "The server has no backup, or cannot list its backups. Check the destination and the log."}
 
       - alert: KithDiskFilling
         expr: predict_linear(kith_storage_free_bytes[6h], 3 * 86400) < 0

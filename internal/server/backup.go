@@ -35,7 +35,9 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 			return "", copied, err
 		}
 	}
-	if !o.backups.running.TryLock() {
+	if o.backups.isAutomatic.Load() { // The caller cannot know when the server takes a checkpoint by itself.
+		o.backups.running.Lock()
+	} else if !o.backups.running.TryLock() {
 		return "", copied, errBackupInProgress
 	}
 	defer o.backups.running.Unlock()
@@ -63,7 +65,7 @@ func (n *Node) parseBackupName(name string) (string, error) {
 		return "", errBackupPathNotAllowed.With(n.backups.Destination())
 	case strings.ContainsFunc(name, unicode.IsControl) || len(name) > maxBackupNameBytes:
 		return "", errInvalidBackupName.With(maxBackupNameBytes)
-	case strings.HasSuffix(name, backup.UnfinishedSuffix) || strings.HasPrefix(name, backup.S3Prefix) || name == datadir.ErasedFile:
+	case strings.HasSuffix(name, backup.UnfinishedSuffix) || strings.HasPrefix(name, backup.S3Prefix) || name == datadir.ErasedFile || name == backup.LogDir:
 		return "", errBackupNameReserved.With(name)
 	}
 	return name, nil
@@ -90,7 +92,9 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 	if err := n.Host.CatchUp(); err != nil { // Back up anyway: this may be the last surviving node.
 		n.Log.Warn("no leader; the backup may be missing writes acknowledged by other nodes")
 	}
-	location, copied, err = n.writeBackup(ctx, b, existing)
+	if err = n.continueWithLog(&b); err == nil {
+		location, copied, err = n.writeBackup(ctx, b, existing)
+	}
 	n.Erasures.recheckBucket.Store(true)
 	if err = n.recordBackupResult(errors.Join(err, n.Erasures.update(), n.damage())); err != nil {
 		return "", copied, err
@@ -104,6 +108,9 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 		n.Log.Warn("save the encryption key; the backup cannot be restored without it", "how", reminder)
 	}
 	n.applyRetention(ctx)
+	if s := n.activeShipper(); s != nil { // Without its first segment, the log would count as missing.
+		n.noteShipping(errors.Join(s.Spool.Rotate(), s.Ship(ctx, n.Host.Owned().First)))
+	}
 	return location, copied, nil
 }
 
@@ -197,11 +204,16 @@ func (n *Node) backUpKeys(dir string) error {
 	if _, err := datadir.CopyFingerprints(n.Config.DataDir, dir); err != nil || n.Config.Keyring == nil {
 		return err
 	}
+	return backup.WriteKeys(dir, n.Config.Keyring, n.signingKeys())
+}
+
+// signingKeys returns the signing keys that can be read, by tenant.
+func (n *Node) signingKeys() map[string][]byte {
 	signing, err := n.Config.OwnKeyFiles()
 	if err != nil { // A backup that signs users out is better than none.
 		n.Log.Error("backup is missing signing keys; keep an older backup", "error", err)
 	}
-	return backup.WriteKeys(dir, n.Config.Keyring, signing)
+	return signing
 }
 
 // checkpointBytes estimates the disk space that a checkpoint needs. The path to must not exist.
@@ -266,6 +278,17 @@ func (n *Node) dropUnfinishedAtStart() {
 // backupCacheBytes is the cache size for scanning a backup. It is small because most rows are read once.
 const backupCacheBytes = 8 << 20
 
+func (n *Node) openCheckpoint(dir string) (*storage.DB, error) {
+	return storage.Open(storage.Config{
+		Dir:           dir,
+		Keys:          n.DB.Keys(),
+		ReadOnly:      true,
+		CacheBytes:    backupCacheBytes,
+		MemTableBytes: backupCacheBytes,
+		Logger:        slog.New(slog.DiscardHandler),
+	})
+}
+
 // copyAll writes a checkpoint and its uploaded files to a new directory. It pauses file deletions, so
 // every object that the checkpoint references still exists.
 func (n *Node) copyAll(ctx context.Context, dir string) (done httpapi.BackupFiles, err error) {
@@ -289,14 +312,7 @@ func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.Backup
 	if err != nil {
 		return done, err
 	}
-	db, err := storage.Open(storage.Config{
-		Dir:           dir,
-		Keys:          n.DB.Keys(),
-		ReadOnly:      true,
-		CacheBytes:    backupCacheBytes,
-		MemTableBytes: backupCacheBytes,
-		Logger:        slog.New(slog.DiscardHandler),
-	})
+	db, err := n.openCheckpoint(dir)
 	if err != nil {
 		return done, err
 	}

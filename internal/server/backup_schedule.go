@@ -25,10 +25,12 @@ const (
 	minBackupRetry, maxBackupRetry = time.Minute, time.Hour
 	// retentionInterval is how often expired backups are deleted. Retention also runs after each backup.
 	retentionInterval = time.Hour
-	// unscheduledInterval is how often a server without a schedule expects a backup.
+	// unscheduledInterval is how soon a server without a destination expects its first backup.
 	unscheduledInterval = 7 * 24 * time.Hour
 	// backupGrace is how long a backup may be overdue before the console warns. alerts.yml has the same value.
 	backupGrace = 2 * time.Hour
+	// maxBackupLag is how far continuous backup may fall behind before the console warns. alerts.yml has the same value.
+	maxBackupLag = time.Minute
 )
 
 // backupState is a node's view of its backups. The next scheduled run is derived from the newest backup,
@@ -41,6 +43,10 @@ type backupState struct {
 	running  sync.Mutex                    // held while a backup is in progress
 	failedAt atomic.Pointer[time.Time]     // nil unless the last attempt failed
 	listed   atomic.Pointer[[]backup.Info] // the last listing, newest first
+
+	isAutomatic atomic.Bool // the server itself has started the backup in progress
+	isListed    atomic.Bool // a listing has succeeded
+	log         backupLog
 
 	sets   setBackupRPCs
 	setJob atomic.Pointer[setBackupJob] // nil unless this node is backing up its replica set
@@ -81,6 +87,8 @@ func (n *Node) runBackups() {
 }
 
 func (n *Node) scheduledBackup(ctx context.Context) error {
+	n.backups.isAutomatic.Store(true)
+	defer n.backups.isAutomatic.Store(false)
 	n.backups.running.Lock()
 	defer n.backups.running.Unlock()
 	all, err := n.listBackups(ctx)
@@ -97,10 +105,10 @@ func (n *Node) scheduledBackup(ctx context.Context) error {
 func (n *Node) runsBackupSchedule() bool { return n.Host.Leading() != nil && n.Host.Owned().Has(0) }
 
 func (n *Node) isBackupDue() bool {
-	if n.backups.schedule == nil || !n.runsBackupSchedule() {
+	if !n.wantsBackups() || !n.runsBackupSchedule() {
 		return false
 	}
-	return n.lastBackup().IsZero() || n.backupOverdue() > 0
+	return n.lastBackup().IsZero() || n.backupOverdue() > 0 || n.logNeedsCheckpoint()
 }
 
 // backupOverdue returns how long ago the next backup became due, or 0 if it is not due yet.
@@ -109,16 +117,17 @@ func (n *Node) backupOverdue() time.Duration { return max(0, n.Host.Now().Sub(n.
 // nextBackup returns when the next backup is due, which may be in the past.
 func (n *Node) nextBackup() time.Time {
 	last := n.lastBackup()
-	schedule := n.backups.schedule
 	switch {
-	case schedule == nil && last.IsZero():
+	case !n.wantsBackups():
 		return n.backups.started.Add(unscheduledInterval)
-	case schedule == nil:
-		return last.Add(unscheduledInterval)
 	case last.IsZero():
 		return n.backups.started
 	}
-	return schedule.Next(last)
+	next := last.Add(n.checkpointInterval())
+	if schedule := n.backups.schedule; schedule != nil && schedule.Next(last).Before(next) {
+		return schedule.Next(last)
+	}
+	return next
 }
 
 // lastBackup returns the time of the newest successful backup of any node, or the zero time.
@@ -146,6 +155,7 @@ func (n *Node) listBackups(ctx context.Context) ([]backup.Info, error) {
 		return all, fmt.Errorf("list the backups: %w", err)
 	}
 	n.backups.listed.Store(&all)
+	n.backups.isListed.Store(true)
 	return all, nil
 }
 
@@ -163,6 +173,9 @@ func (n *Node) applyRetention(ctx context.Context) {
 	}
 	if bucket := n.backups.Bucket; err == nil && bucket != nil && (len(expired) > 0 || n.runsBackupSchedule()) {
 		err = bucket.DeleteUnused(ctx, now)
+	}
+	if err == nil {
+		err = n.backups.TrimLogs(ctx)
 	}
 	if err != nil && ctx.Err() == nil {
 		n.Log.Error("cannot delete expired backups", "error", err)
@@ -192,9 +205,11 @@ func (n *Node) backupMetrics() []prometheus.Collector {
 	return []prometheus.Collector{
 		gauge("kith_backup_last_success_timestamp_seconds", "Unix start time of the newest successful backup on any node, or 0 if there is none.",
 			func() float64 { return float64(max(0, n.lastBackup().Unix())) }),
-		gauge("kith_backup_overdue_seconds", "Time since a backup became due. Without backup.schedule, a backup is due 1 "+
-			"week after the previous one.",
+		gauge("kith_backup_overdue_seconds", "Time since a checkpoint became due. Without a destination, the first one is due 1 "+
+			"week after the start.",
 			func() float64 { return n.backupOverdue().Seconds() }),
+		gauge("kith_backup_lag_seconds", "Time for which commits or files have waited for continuous backup. It is 0 on a follower.",
+			func() float64 { return n.backupLag().Seconds() }),
 	}
 }
 
@@ -205,6 +220,9 @@ func (n *Node) keyReminderNotices() []monitor.Notice {
 	}
 	return nil
 }
+
+const otherWriterWarning = "A copy of this server writes to the same backup destination, so a restore could pick the copy's " +
+	"data. Stop the copy, and restore test copies with --rehearsal."
 
 // backupNotices returns the console's warnings about failed, overdue and outdated backups.
 func (n *Node) backupNotices() (all []monitor.Notice) {
@@ -217,10 +235,20 @@ func (n *Node) backupNotices() (all []monitor.Notice) {
 		if last := n.lastBackup(); !last.IsZero() {
 			notice.What = "The last successful backup is " + humanize.RelTime(last, now, "old", "")
 		}
-		if n.backups.schedule == nil {
-			notice.Why = "Set backup.schedule, or run kith backup."
+		if !n.wantsBackups() {
+			notice.Why = "Set backup.dir or backup.s3."
 		}
 		all = append(all, notice)
+	}
+	switch lag := n.backupLag(); {
+	case n.backups.log.diverged.Load():
+		all = append(all, monitor.Notice{What: "Continuous backup has stopped", Why: backup.ErrDiverged.Error(), Page: "backups"})
+	case lag > maxBackupLag:
+		what := "Continuous backup is " + humanize.RelTime(now.Add(-lag), now, "behind", "")
+		all = append(all, monitor.Notice{What: what, Why: "The destination is slow, full or unreachable. Check the log.", Page: "backups"})
+	}
+	if n.backups.log.otherWriter.Load() {
+		all = append(all, monitor.Notice{What: "Two servers write to the same backup destination", Why: otherWriterWarning, Page: "backups"})
 	}
 	for _, b := range *n.backups.listed.Load() {
 		if now.Sub(b.At)-retentionInterval > n.Config.Backup.MaxAge {
@@ -241,8 +269,11 @@ func (n *Node) backupStatus() console.BackupStatus {
 	if err != nil {
 		status.Error = err.Error()
 	}
-	if n.backups.schedule != nil {
+	if n.wantsBackups() {
 		status.Next = n.nextBackup()
 	}
+	status.Continuous = n.hasLog()
+	status.SafeCommit = n.newestSafeCommit()
+	status.LagSeconds = int(n.backupLag().Seconds())
 	return status
 }

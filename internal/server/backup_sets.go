@@ -246,7 +246,17 @@ func (n *Node) uploadCheckpoint(ctx context.Context, q setBackupRequest, dir str
 	if err := cmp.Or(n.backUpKeys(dir), q.Upload.Backup.WriteManifest(dir)); err != nil {
 		return backup.Set{}, err
 	}
-	return n.backups.Bucket.UploadSet(ctx, q.Upload, n.Host.Name(), q.Shards, dir)
+	db, err := n.openCheckpoint(dir)
+	if err != nil {
+		return backup.Set{}, err
+	}
+	revision, _, err := entity.ReadRevision(db)
+	if err = errors.Join(err, db.Close()); err != nil {
+		return backup.Set{}, err
+	}
+	set, err := n.backups.Bucket.UploadSet(ctx, q.Upload, n.Host.Name(), q.Shards, dir)
+	set.Revision = revision
+	return set, err
 }
 
 func (j *setBackupJob) release(setBackupRequest) (struct{}, error) {

@@ -145,8 +145,10 @@ func (l *erasureList) tenant(number entity.Tenant) (string, error) {
 
 // store returns the ID of this store and its backups. It distinguishes stores that share a backup
 // directory.
-func (l *erasureList) store() string {
-	secret := l.db.Secret()
+func (l *erasureList) store() string { return storeID(l.db) }
+
+func storeID(db *storage.DB) string {
+	secret := db.Secret()
 	return datadir.Fingerprint(secret[:])
 }
 
@@ -269,7 +271,11 @@ func (n *Node) reapplyErasures() error {
 	if list.unread != nil || n.Host.Clustered() { // Write errors are only logged, so that the server can start on a full disk.
 		return list.unread
 	}
-	return n.reapply(list.people, n.Host.Leading().Settled, finishFor)
+	settled := n.Host.Leading().Settled
+	if err := n.repeatRevocations(settled); err != nil {
+		return err
+	}
+	return n.reapply(list.people, settled, finishFor)
 }
 
 // reapply erases the listed tenants and users again, and waits until settled returns true. If all erasures

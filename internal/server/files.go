@@ -68,6 +68,9 @@ func (n *Node) openFiles() error {
 		store = readOnlyStore{store}
 		uploads = filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
 	}
+	if !n.Config.Files.S3.Set() {
+		store = queuingStore{store, n}
+	}
 	if n.clusterFiles, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
 		return fmt.Errorf("file storage: %w", err)
 	}

@@ -86,6 +86,9 @@ func (n *Node) finishRollback() {
 	for logged := false; n.Host.RolledBack() && ctx.Err() == nil; logged = true {
 		lists, err := n.rollback.erasures(struct{}{})
 		if err == nil {
+			err = n.repeatRevocations(isDone)
+		}
+		if err == nil {
 			err = n.reapply(datadir.Deduplicate(slices.Concat(lists...)), isDone, settleFor)
 		}
 		if err == nil && ctx.Err() == nil {

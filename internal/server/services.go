@@ -58,6 +58,7 @@ func (n *Node) listServices(clockRight bool) []service {
 	return []service{
 		{Open: n.openStore, Stop: n.closeStore, StopAt: stopStores},
 		n.incompleteRestoreService(),
+		n.backupLogService(),
 		{Open: n.openIndex, Stop: n.closeIndex, StopAt: stopStores},
 		{Open: n.openHolders, Run: n.runHolderProbes, Reload: n.reloadHolders},
 		n.rotationService(),
@@ -66,7 +67,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.tracingService(),
 		{Stop: infallible(n.outbound.Close)},
 		n.webhookService(),
-		{Open: n.openBackups, Run: n.runBackups, Stop: infallible(n.stopSetBackup)},
+		{Run: n.runBackups, Stop: infallible(n.stopSetBackup)},
 		n.intrusionService(),
 		{Consumers: n.auditConsumers},
 		n.fileService(),

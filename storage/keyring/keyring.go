@@ -158,7 +158,10 @@ func (k *Keyring) IsOutdated() bool {
 }
 
 // SaveTo durably writes the keyring to another directory, where the same holders can open it.
-func (k *Keyring) SaveTo(dir string) error { return writeFiles(dir, k.state.Load().encode()) }
+func (k *Keyring) SaveTo(dir string) error { return writeFiles(dir, k.Encode()) }
+
+// Encode returns the content of the keyring's file.
+func (k *Keyring) Encode() []byte { return k.state.Load().encode() }
 
 func (k *Keyring) update(change func(*state)) error {
 	k.writing.Lock()

@@ -312,3 +312,6 @@ var syncPath = func(path string) error {
 	}
 	return errors.Join(f.Sync(), f.Close())
 }
+
+// Path returns the file in which the Folder in dir stores an object.
+func Path(dir, name string) string { return (&folder{dir: dir}).file(name) }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/host"
 	"kith/internal/backup"
 	"kith/internal/cli"
 	"kith/internal/datadir"
@@ -46,18 +47,27 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 	s.awaitBackups(t, 3)
 	s.Close(t)
 
-	s = startServerLater(t, s.Dir, 40*24*time.Hour)
+	cfg := servertest.Config(t, s.Dir)
+	cfg.Clock = laterClock{host.SystemClock(), 40 * 24 * time.Hour}
+	cfg.Storage.MinFreeBytes = 1 << 60 // No new backup fits.
+	s, err := startWithConfig(t, cfg)
+	must(t, err)
 	last := s.awaitBackups(t, 1)[0] // The named backup has expired too.
 	wantContains(t, "the warnings", fmt.Sprint(s.Notices()), "last successful backup is 1 month old", "older than backup.max_age")
 	if at := s.metric(t, "kith_backup_last_success_timestamp_seconds", ""); at != float64(last.At.Unix()) ||
 		s.metric(t, "kith_backup_overdue_seconds", "") == 0 {
 		t.Errorf("the metric is %v, want %v and an overdue backup", at, last.At.Unix())
 	}
+	s.Close(t)
+
+	s = startServerLater(t, s.Dir, 41*24*time.Hour) // Even without a schedule, the server replaces an expired backup.
+	servertest.Eventually(t, "the old backup is gone", func() bool {
+		all := s.Console.Backups().Backups
+		return len(all) == 1 && all[0].At.After(last.At)
+	})
 	s.backUp(t, "")
 	s.backUp(t, "") // Both backups usually start within the same second.
-	if all := s.awaitBackups(t, 2); !all[1].At.After(last.At) {
-		t.Errorf("the backups are %+v, want only the two new ones", all)
-	}
+	s.awaitBackups(t, 3)
 }
 
 func TestBackupSchedule_RunsOncePerCluster(t *testing.T) {
@@ -65,16 +75,14 @@ func TestBackupSchedule_RunsOncePerCluster(t *testing.T) {
 	a := startNode(t, t.TempDir(), "a", dailyBackups)
 	first := a.awaitBackups(t, 1)[0]
 	b, c := a.addTwoNodes(t, dailyBackups)
-	b.makeLeader(t)
 	for _, s := range []*testServer{b, c} {
-		if status := s.Console.Backups(); len(status.Backups) > 0 || !status.Last.Equal(first.At) {
-			t.Errorf("another node has %+v, want only the time of the first leader's backup", status)
-		}
+		servertest.Eventually(t, "a follower knows only the time of the leader's backup", func() bool {
+			status := s.Console.Backups()
+			return len(status.Backups) == 0 && status.Last.Equal(first.At)
+		})
 	}
-	must(t, os.RemoveAll(first.Location))
-	a.awaitBackups(t, 0)
-	b.awaitBackups(t, 1)
-	a.awaitBackups(t, 0)
+	b.makeLeader(t)
+	b.awaitBackups(t, 1) // Its log needs a checkpoint on its own disk.
 	c.awaitBackups(t, 0)
 }
 

@@ -52,6 +52,10 @@ func TestSetsRestore_CreatesTheSameSets(t *testing.T) {
 	servertest.Eventually(t, "the follower is ready", func() bool {
 		return slices.ContainsFunc(a.Host.Status().Sets[1].Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Ready })
 	})
+	a.backUp(t, "") // It waits for any automatic backup, which may predate the follower.
+	for _, earlier := range a.Console.Backups().Backups {
+		must(t, (&cli.BackupDeleteCmd{StoreFlags: cli.StoreFlags{Set: settings}, Name: earlier.Location}).Execute(io.Discard))
+	}
 	a.backUp(t, "other")
 	var created atomic.Int64
 	stop := createGroups(t, &created, a, b)
@@ -59,11 +63,11 @@ func TestSetsRestore_CreatesTheSameSets(t *testing.T) {
 	a.backUp(t, "latest")
 	stop()
 	b.erase(t, "ann")
-	sets := a.awaitBackups(t, 2)[0].Sets
+	sets := a.Console.Backups().Backups[0].Sets
 	if len(sets) != 2 || sets[0].Node != "a" || sets[1].Node != "c" {
 		t.Fatalf("the backup has %+v, want a part from a, and one from the follower c", sets)
 	}
-	keys := cli.UnlockFlags{KeyFiles: []string{a.Config.DefaultKeyFile(), follower.Config.DefaultKeyFile()}}
+	keys := cli.UnlockFlags{KeyFiles: []string{a.Config.DefaultKeyFile(), b.Config.DefaultKeyFile(), follower.Config.DefaultKeyFile()}}
 	for _, s := range []*testServer{follower, b, a} {
 		s.Close(t)
 		if left := filesIn(filepath.Join(s.Dir, "cluster", "backup")); len(left) > 0 {

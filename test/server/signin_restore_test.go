@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -61,6 +62,7 @@ func (s *testServer) restoreIncompletely(t *testing.T, backupDir string) string 
 	t.Helper()
 	s.Close(t)
 	data := s.newDataDirWithKeys(t)
+	must(t, os.RemoveAll(filepath.Join(s.BackupDir, backup.LogDir)))
 	must(t, restore(backupDir, data))
 	must(t, datadir.MarkIncompleteRestore(data, restoredTo))
 	return data

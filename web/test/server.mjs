@@ -13,7 +13,7 @@ import { readSigningKey } from './keyring.mjs';
 export const binary = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
 /** The server rejects secrets on its command line, so they are passed in environment variables. */
-const secret = (setting) => setting.includes('secret=') || setting.includes('join=kith-gateway-');
+const secret = (setting) => setting.includes('secret=') || setting.includes('join=kith-');
 const variable = (setting) => [
   `KITH_${setting.split('=')[0].toUpperCase().replaceAll('.', '__')}`,
   setting.split('=')[1],
@@ -95,7 +95,7 @@ export class Server {
     const args = [
       ...command(dir),
       `--listen-ws=127.0.0.1:${port}`,
-      '--listen-internal=127.0.0.1:0',
+      ...(settings.some((s) => s.startsWith('listen.internal=')) ? [] : ['--listen-internal=127.0.0.1:0']),
       '--set=log.level=warn',
       ...[
         ...tenant,

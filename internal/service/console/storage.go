@@ -105,6 +105,9 @@ type BackupStatus struct {
 	Last        time.Time     `json:"last,omitzero"` // the newest successful backup of any node
 	Next        time.Time     `json:"next,omitzero"`
 	Error       string        `json:"error,omitempty"` // why the list may be incomplete
+	Continuous  bool          `json:"continuous"`
+	SafeCommit  time.Time     `json:"safe_commit,omitzero"` // the newest commit that a restore would reach; zero on a follower
+	LagSeconds  int           `json:"lag_seconds"`          // how long commits or files have waited
 	Total       int           `json:"total"`
 	Backups     []backup.Info `json:"backups"` // newest first
 }

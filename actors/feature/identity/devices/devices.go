@@ -24,6 +24,7 @@ var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 	entity.Before(beforeRecordUse),
 	entity.After(onSignedIn),
 	entity.After(onAccountErased),
+	entity.After(recordSignOut),
 }}
 
 const day = 24 * time.Hour

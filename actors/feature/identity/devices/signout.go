@@ -27,7 +27,7 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	}
 	dead := user.SignedOut.Edit(tx)
 	me := tx.Caller().Device
-	if tx.Caller().Key() == "" && user.RevokedThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
+	if tx.Caller().Key() == "" && !tx.Caller().Repeated && user.RevokedThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
 		return nil, user.ErrNotSignedIn // The caller is signed out, but its connection was still open.
 	}
 	resp := &pb.SignOutDeviceResponse{}
@@ -36,6 +36,8 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 		resp.DeviceIds = user.SignOutOthers(tx)
 	case id == "":
 		return nil, entity.ErrFieldRequired.With("device_id or all_others")
+	case tx.Caller().Repeated && !user.Devices.Has(tx, pb.DeviceKey{Device: id}):
+		signOutUnlisted(tx, id)
 	case !user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Voluntary: id == me}, pb.SecurityEntry_SIGNED_OUT):
 		return nil, errDeviceNotFound
 	default:

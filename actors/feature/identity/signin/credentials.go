@@ -62,6 +62,9 @@ func item(c *pb.Credential) *pb.CredentialItem {
 func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCredentialResponse, error) {
 	c := req.Proved.Credential
 	resp := &pb.StoreCredentialResponse{}
+	if tx.Caller().Repeated && c.Method == pb.Credential_OTHER_DEVICE { // An approval by QR code is valid only for minutes.
+		return resp, nil
+	}
 	allowed := requireConfirmed
 	if req.Present && (c.Method == pb.Credential_OTHER_DEVICE || replacesOnlyMethod(tx, req)) {
 		allowed = requireTrusted

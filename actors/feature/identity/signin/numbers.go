@@ -44,6 +44,8 @@ func numberWaits(tx *entity.Tx, req *pb.StoreCredentialRequest) (bool, error) {
 	switch {
 	case req.Proved.Credential.Method != pb.Credential_PHONE || tx.Caller().Key() != "" || numberConfirmed(tx):
 		return false, nil
+	case tx.Caller().Repeated:
+		return req.NumberLost, nil
 	case user.Credential(tx, pb.Credential_PHONE) == nil:
 		return within(tx, user.Credentials.Edit(tx).NumberRemovedAt, numberDelay.Of(tx)), nil
 	case !req.NumberLost:

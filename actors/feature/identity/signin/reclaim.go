@@ -133,7 +133,7 @@ func forgetReclaim(tx *entity.Tx) {
 
 // requireNoReclaim returns an error while account recovery is pending. Server keys are exempt.
 func requireNoReclaim(v entity.Viewer) error {
-	if row, ok := reclaims.Get(v); ok && v.Caller().Key() == "" {
+	if row, ok := reclaims.Get(v); ok && v.Caller().Key() == "" && !v.Caller().Repeated {
 		return errAccountRecoveryInProgress.With(user.TimeLabel(row.At))
 	}
 	return nil

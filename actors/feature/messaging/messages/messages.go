@@ -302,6 +302,9 @@ func checkEditWindow(tx *entity.Tx, message *entity.Event, window time.Duration)
 
 // checkRevokeWindow returns an error if revoking is disabled or message is too old to revoke.
 func checkRevokeWindow(tx *entity.Tx, message *entity.Event) error {
+	if tx.Caller().Repeated {
+		return nil
+	}
 	window := conversation.RevokeWindowGroup.Of(tx)
 	if conversation.Of(tx).Type == pb.Conversation_DIRECT {
 		window = conversation.RevokeWindowDirect.Of(tx)

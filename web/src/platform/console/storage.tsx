@@ -133,6 +133,22 @@ export function Storage() {
   );
 }
 
+/** maxLagSeconds is how far continuous backup may be behind while it counts as up to date. */
+const maxLagSeconds = 10;
+
+/** SafeCommit shows the age of the newest commit that a restore would reach. */
+function SafeCommit(log: { continuous: boolean; safe_commit?: string; lag_seconds: number }) {
+  if (!log.continuous) return <span class="chip warn">Continuous backup is off</span>;
+  if (!log.safe_commit) return <>Shown on the leader, after the first backup</>;
+  const age = formatDuration(Math.max(1, Math.round((Date.now() - Date.parse(log.safe_commit)) / 1000)) * 1000);
+  if (log.lag_seconds <= maxLagSeconds) return <>{age} old, up to date</>;
+  return (
+    <span class="chip warn">
+      {age} old, {formatDuration(log.lag_seconds * 1000)} behind
+    </span>
+  );
+}
+
 export function Backups() {
   const query = useQuery<{
     destination: string;
@@ -140,6 +156,9 @@ export function Backups() {
     last?: string;
     next?: string;
     error?: string;
+    continuous: boolean;
+    safe_commit?: string;
+    lag_seconds: number;
     total: number;
     backups: {
       name: string;
@@ -150,19 +169,20 @@ export function Backups() {
       damaged?: boolean;
       lost_files?: number;
     }[];
-  }>('backups', {}, () => 60_000);
+  }>('backups', {}, () => 10_000);
   return (
     <Page
       title="Backups"
       description="Backups don’t include the encryption key or the configuration, so save those separately. Every backup but the newest good one is deleted after backup.max_age."
       query={query}
     >
-      {({ destination, schedule, last, next, error, total, backups }) => (
+      {({ destination, schedule, last, next, error, total, backups, ...log }) => (
         <>
           <PropertyList
             all={{
+              'Newest safe commit': <SafeCommit {...log} />,
               'Last successful backup': last ? formatDateTime(last) : <span class="chip warn">None</span>,
-              Schedule: schedule ? <code>{schedule}</code> : <span class="chip warn">Set backup.schedule</span>,
+              Schedule: schedule ? <code>{schedule}</code> : 'When needed',
               'Next backup': formatDateTime(next),
               ...(error && { Error: error }),
             }}
@@ -193,7 +213,7 @@ export function Backups() {
                       'Complete'
                     ),
                 ],
-                ['Expires', (b) => (b.named ? 'Never' : 'Automatically')],
+                ['Expires', (b) => (b.named ? 'After backup.max_age' : 'Automatically')],
                 ['Created', (b) => formatDateTime(b.at), 'num'],
                 ['Duration', (b) => formatDuration(b.took_ms), 'num'],
                 ['Size', (b) => formatBytes(b.bytes), 'num'],

@@ -1,0 +1,62 @@
+package server
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"kith/actors/cluster"
+	"kith/internal/backup"
+	"kith/internal/workgroup"
+)
+
+const (
+	// cutInterval is how often the first set's leader records a backup.Cut. Together with shipInterval, it is what several
+	// replica sets lose in a restore.
+	cutInterval = 3 * time.Second
+	// cutTimeout limits the attempts at one cut, each of which pauses the commits of all sets.
+	cutTimeout = time.Second
+	// cutRetry is the delay after cutFailures attempts in a row have failed, so that a slow set cannot keep pausing the others.
+	cutRetry    = 30 * time.Second
+	cutFailures = 3
+)
+
+// runCuts records the instants to which several replica sets can be restored, until the node stops.
+func (n *Node) runCuts() {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	var last backup.Cut
+	for failures := 0; workgroup.Sleep(ctx, cutInterval); {
+		s := n.activeShipper()
+		if s == nil || !n.Host.Sharded() || !n.runsBackupSchedule() {
+			n.backups.log.cutAt.Store(nil)
+			continue
+		}
+		n.backups.log.cutAt.CompareAndSwap(nil, new(time.Now()))
+		if slices.ContainsFunc(n.Host.Status().Sets, func(set cluster.SetStatus) bool { return set.Leader == "" }) {
+			continue
+		}
+		cut, err := n.takeCut(ctx)
+		if err != nil {
+			if failures++; failures%cutFailures == 0 {
+				n.Log.Warn("continuous backup cannot reach all replica sets", "error", err)
+				workgroup.Sleep(ctx, cutRetry)
+			}
+			continue
+		}
+		failures = 0
+		if maps.Equal(cut.Revisions, last.Revisions) || s.Log.PutCut(ctx, cut) == nil { // The shipper reports a failing destination.
+			last = cut
+			n.backups.log.cutAt.Store(new(time.Now()))
+		}
+	}
+}
+
+func (n *Node) takeCut(ctx context.Context) (cut backup.Cut, err error) {
+	ctx, cancel := context.WithTimeout(ctx, cutTimeout)
+	defer cancel()
+	cut.Revisions, err = n.Host.RevisionsAtOneInstant(ctx)
+	cut.At = n.Host.Now().UTC()
+	return cut, err
+}
