@@ -24,38 +24,40 @@ type blobStore interface {
 }
 
 // blobDir is a blobStore in a directory.
-type blobDir string
+type blobDir struct {
+	dir      string
+	keepFree int64 // bytes that writes leave free
+}
 
-func (d blobDir) path(key string) string { return filepath.Join(string(d), key) }
+func (d blobDir) path(key string) string { return filepath.Join(d.dir, key) }
+
+// prepare creates the directory of a key, and checks that a blob of some size fits.
+func (d blobDir) prepare(key string, bytes int64) error {
+	if err := keyfile.MakeFolder(filepath.Dir(d.path(key))); err != nil {
+		return err
+	}
+	return RequireSpace(d.dir, bytes+d.keepFree)
+}
 
 func (d blobDir) Put(_ context.Context, key string, data []byte) error {
+	if err := d.prepare(key, int64(len(data))); err != nil {
+		return err
+	}
 	return keyfile.Replace(d.path(key), data)
 }
 
-func (d blobDir) PutFile(_ context.Context, key, path string) error {
-	in, err := os.Open(path)
+func (d blobDir) PutFile(ctx context.Context, key, path string) error {
+	info, err := os.Stat(path)
+	if err == nil {
+		err = d.prepare(key, info.Size())
+	}
+	if err == nil {
+		err = objects.LinkOrCopy(ctx, d.path(key), path, info.Size())
+	}
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // It was only read.
-	dir := filepath.Dir(d.path(key))
-	if err := keyfile.MakeFolder(dir); err != nil {
-		return err
-	}
-	// The temporary name keeps the key, so that a retry replaces a partial copy.
-	temp := d.path(key) + UnfinishedSuffix
-	out, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	if err = errors.Join(err, out.Sync(), out.Close()); err == nil {
-		err = os.Rename(temp, d.path(key))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(temp))
-	}
-	return keyfile.SyncFolder(dir)
+	return keyfile.SyncFolder(filepath.Dir(d.path(key)))
 }
 
 func (d blobDir) Get(_ context.Context, key string) (io.ReadCloser, error) {

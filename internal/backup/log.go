@@ -51,7 +51,7 @@ func (r Repository) blobs(inBucket bool) blobStore {
 	if inBucket {
 		return r.Bucket.s3
 	}
-	return blobDir(r.Dir)
+	return blobDir{r.Dir, r.KeepFree}
 }
 
 func (b Info) inBucket() bool { return strings.HasPrefix(b.Location, S3Prefix) }

@@ -54,7 +54,7 @@ func (q *FileQueue) Add(object string, at time.Time) error {
 
 // markers returns the names of the markers, oldest first.
 func (q *FileQueue) markers() []string {
-	names, _ := listNames(context.Background(), blobDir(q.dir), "") // Add reports an unusable directory.
+	names, _ := listNames(context.Background(), blobDir{dir: q.dir}, "") // Add reports an unusable directory.
 	return names
 }
 

@@ -52,18 +52,18 @@ func (r Repository) trimLogs(ctx context.Context, inBucket bool) error {
 // deleteBefore deletes what a checkpoint contains.
 func (l Log) deleteBefore(ctx context.Context, b Info) error {
 	var expired []string
-	unusedKeys := map[uint64]bool{}
-	var usedKeys []uint64
+	expiredKeys := map[uint64]bool{}
+	usedKeys := map[uint64]bool{}
 	for set, revision := range b.Revisions {
 		err := listWhile(ctx, l.blobs, l.setDir(set), func(name string) bool {
 			s, ok := parseSegment(name)
 			switch {
 			case !ok:
 			case s.To.Revision > revision || s.From == revision:
-				usedKeys = append(usedKeys, s.Keys)
+				usedKeys[s.Keys] = true
 			default:
 				expired = append(expired, l.setDir(set)+name)
-				unusedKeys[s.Keys] = true
+				expiredKeys[s.Keys] = true
 			}
 			return true
 		})
@@ -71,11 +71,10 @@ func (l Log) deleteBefore(ctx context.Context, b Info) error {
 			return err
 		}
 	}
-	for _, id := range usedKeys {
-		delete(unusedKeys, id)
-	}
-	for id := range unusedKeys {
-		expired = append(expired, l.keysKey(id))
+	for id := range expiredKeys {
+		if !usedKeys[id] {
+			expired = append(expired, l.keysKey(id))
+		}
 	}
 	filesErr := listWhile(ctx, l.blobs, l.dir+logFilesDir, func(name string) bool {
 		at, _ := parseLoggedFileName(name)

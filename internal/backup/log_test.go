@@ -136,7 +136,7 @@ func TestLog_ReplaysToEveryRevision(t *testing.T) {
 	for seed := range uint64(8) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		keys, holders := newTestKeys(t)
-		blobs := &flakyBlobs{blobDir: blobDir(t.TempDir())}
+		blobs := &flakyBlobs{blobDir: blobDir{dir: t.TempDir()}}
 		nodes := []*logNode{newLogNode(t, blobs, keys), newLogNode(t, blobs, keys)}
 		leader := nodes[0]
 		states := []map[string]string{{}}
@@ -186,7 +186,7 @@ func TestLog_ReplaysToEveryRevision(t *testing.T) {
 
 // shippedThree returns a node with an empty checkpoint, and three segments of one commit each.
 func shippedThree(t *testing.T, keys *keyring.Keyring) (n *logNode, checkpoint string) {
-	n = newLogNode(t, &flakyBlobs{blobDir: blobDir(t.TempDir())}, keys)
+	n = newLogNode(t, &flakyBlobs{blobDir: blobDir{dir: t.TempDir()}}, keys)
 	checkpoint = n.checkpoint()
 	for i := range 3 {
 		n.commit(put(fmt.Sprint(i), "a secret"))
@@ -293,6 +293,23 @@ func TestShipper_RefusesLogOfAnotherServer(t *testing.T) {
 		if err := rolledBack.ship(); !errors.Is(err, ErrDiverged) {
 			t.Errorf("with %d other commits, Ship = %v, want ErrDiverged", commits, err)
 		}
+		if _, result := rolledBack.replay(rolledBack.checkpoint(), keyring.Holders{}, 9); result.Commits != 0 || result.Gap == "" {
+			t.Errorf("with %d other commits, a replay gives %+v, want no commits and a gap", commits, result)
+		}
+	}
+}
+
+func TestShipper_LeavesDiskSpaceFree(t *testing.T) {
+	t.Parallel()
+	n := newLogNode(t, &flakyBlobs{blobDir: blobDir{dir: t.TempDir(), keepFree: 1 << 60}}, nil)
+	n.commit(put("0", "waits"))
+	if err := n.ship(); err == nil || !strings.Contains(err.Error(), "not enough disk space") {
+		t.Errorf("Ship to a full disk = %v", err)
+	}
+	n.blobs.keepFree = 0
+	wantNoError(t, n.ship())
+	if head, _ := n.Head(); head.From != 0 || head.To.Revision != 1 {
+		t.Errorf("the head is %+v, want the commit that has waited", head)
 	}
 }
 
@@ -319,7 +336,7 @@ func TestLog_RetentionKeepsWhatCheckpointsNeed(t *testing.T) {
 
 func TestLog_FindsNewestCutThatAllSetsReach(t *testing.T) {
 	t.Parallel()
-	log := newLog(blobDir(t.TempDir()), "h")
+	log := newLog(blobDir{dir: t.TempDir()}, "h")
 	for set, segments := range map[uint16][]Segment{
 		0:  {{From: 10, To: Position{Revision: 40}}},
 		32: {{From: 5, To: Position{Revision: 20}}, {From: 25, To: Position{Revision: 40}}},

@@ -36,10 +36,11 @@ type Replay struct {
 	// Scratch is a directory for temporary files.
 	Scratch string
 
-	result  ReplayResult
-	pending []kv.Write
-	read    Position // the last commit that was read
-	ended   bool     // no more commits are applied
+	result   ReplayResult
+	pending  []kv.Write
+	read     Position // the last commit that was read
+	isLinked bool     // a segment has continued the checkpoint
+	ended    bool     // no more commits are applied
 
 	keysMu   sync.Mutex // guards keyrings and result.SigningKeys
 	keyrings map[uint64]*keyring.Keyring
@@ -71,9 +72,6 @@ func (r *Replay) Run(ctx context.Context) (ReplayResult, error) {
 	if err != nil {
 		return r.result, err
 	}
-	if len(segments) == 0 {
-		r.result.Gap = "there is no log"
-	}
 	var skipped error // why the last segment was not used
 	for s := range r.download(ctx, segments) {
 		if s.To.At > r.result.Last.At {
@@ -97,6 +95,9 @@ func (r *Replay) Run(ctx context.Context) (ReplayResult, error) {
 	}
 	if r.read.At < r.result.Last.At || skipped != nil && r.read.Revision < segments[len(segments)-1].To.Revision {
 		r.noteGap(skipped)
+	}
+	if !r.isLinked && r.result.Gap == "" {
+		r.result.Gap = "there is no log"
 	}
 	r.result.Commits = r.result.Reached.Revision - start.Revision
 	if r.Includes == nil {
@@ -129,6 +130,7 @@ func (r *Replay) consume(records [][]byte) error {
 		at = next
 		if !isLinked {
 			isLinked = at == r.read
+			r.isLinked = r.isLinked || isLinked
 			continue
 		}
 		isNew := at != r.read

@@ -18,6 +18,8 @@ import (
 type Repository struct {
 	Dir    string  // absolute path
 	Bucket *Bucket // nil without backup.s3
+
+	KeepFree int64 // bytes that the log leaves free on the disk of Dir, which may be the data disk
 }
 
 // Destination returns the directory or s3:// URL that new backups are written to.

@@ -137,6 +137,7 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "BACKUP\tTIME (UTC)\tSIZE\tUPLOADED\tSETS\tSTORE\tNOTE")
+	continued := map[string]bool{"": true} // the histories whose newest backup has been printed
 	for _, b := range all {
 		note := ""
 		switch {
@@ -146,6 +147,12 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 			note = "missing " + uploadedFiles(b.LostFiles)
 		case b.Named:
 			note = "kept for backup.max_age"
+		}
+		if !continued[b.History] {
+			continued[b.History] = true
+			if head, _ := repo.LogOf(b).Head(context.Background(), 0); head.To.Time().After(b.At) { // The note is optional.
+				note = strings.TrimPrefix(note+"; log until "+head.To.Time().Format(time.DateTime), "; ")
+			}
 		}
 		uploaded, sets := describeSets(b.Sets)
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%.8s\t%s\n", printable(b.Location), b.At.Format(time.DateTime),

@@ -74,7 +74,11 @@ func (n *Node) logNeedsCheckpoint() bool {
 	}
 	b, _ := n.newestCheckpoint()
 	keys := n.Config.Keyring
-	return n.logBytes()-b.LogBytes > max(b.Bytes, minLogBytes) ||
+	grown := n.logBytes()
+	if grown >= b.LogBytes { // Otherwise the whole log has expired, and the count has restarted.
+		grown -= b.LogBytes
+	}
+	return grown > max(b.Bytes, minLogBytes) ||
 		keys != nil && b.Node == n.Host.Name() && b.Key != keys.Active().ID ||
 		n.Host.Now().Sub(b.At) > n.checkpointInterval()
 }

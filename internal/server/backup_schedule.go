@@ -21,8 +21,8 @@ import (
 const (
 	// backupPollInterval is how often a node checks whether it is the leader and a backup is due.
 	backupPollInterval = time.Second
-	// A failed scheduled backup is retried with exponential backoff between these delays.
-	minBackupRetry, maxBackupRetry = time.Minute, time.Hour
+	// A failed automatic backup is retried with exponential backoff between these delays.
+	minBackupRetry, maxBackupRetry = 2 * time.Second, time.Hour
 	// retentionInterval is how often expired backups are deleted. Retention also runs after each backup.
 	retentionInterval = time.Hour
 	// unscheduledInterval is how soon a server without a destination expects its first backup.
@@ -44,9 +44,10 @@ type backupState struct {
 	failedAt atomic.Pointer[time.Time]     // nil unless the last attempt failed
 	listed   atomic.Pointer[[]backup.Info] // the last listing, newest first
 
-	isAutomatic atomic.Bool // the server itself has started the backup in progress
-	isListed    atomic.Bool // a listing has succeeded
-	log         backupLog
+	isAutomatic  atomic.Bool // the server itself has started the backup in progress
+	isListed     atomic.Bool // a listing has succeeded
+	isLogTrimmed atomic.Bool // no backup has expired since the log was trimmed
+	log          backupLog
 
 	sets   setBackupRPCs
 	setJob atomic.Pointer[setBackupJob] // nil unless this node is backing up its replica set
@@ -58,6 +59,7 @@ func (n *Node) openBackups() (err error) {
 		return err
 	}
 	n.BackupDir = b.Dir
+	b.KeepFree = 2 * n.Config.Storage.MinFreeBytes // See requireBackupSpace.
 	b.started = time.Now()
 	b.listed.Store(new([]backup.Info))
 	b.schedule, err = n.Config.Backup.ParseSchedule()
@@ -174,8 +176,12 @@ func (n *Node) applyRetention(ctx context.Context) {
 	if bucket := n.backups.Bucket; err == nil && bucket != nil && (len(expired) > 0 || n.runsBackupSchedule()) {
 		err = bucket.DeleteUnused(ctx, now)
 	}
-	if err == nil {
+	if len(expired) > 0 {
+		n.backups.isLogTrimmed.Store(false)
+	}
+	if err == nil && !n.backups.isLogTrimmed.Load() { // It lists every segment, which can take a thousand requests.
 		err = n.backups.TrimLogs(ctx)
+		n.backups.isLogTrimmed.Store(err == nil)
 	}
 	if err != nil && ctx.Err() == nil {
 		n.Log.Error("cannot delete expired backups", "error", err)

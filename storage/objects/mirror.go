@@ -42,7 +42,7 @@ func (m *Mirror) Add(ctx context.Context, name string) (bytes int64, err error) 
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err == nil && os.Link(from, to) != nil {
-		err = replace(ctx, to, from, bytes)
+		err = LinkOrCopy(ctx, to, from, bytes)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("copy an object: %w", err)
@@ -60,9 +60,9 @@ func (m *Mirror) Linked(name string) bool {
 // Copies returns the destination store.
 func (m *Mirror) Copies() Store { return m.to }
 
-// replace atomically replaces the destination file with a hard link to the source, or with a copy if
+// LinkOrCopy atomically replaces the destination file with a hard link to the source, or with a copy if
 // linking fails.
-func replace(ctx context.Context, to, from string, bytes int64) error {
+func LinkOrCopy(ctx context.Context, to, from string, bytes int64) error {
 	draft := to + tempSuffix
 	err := remove(draft)
 	if err == nil && os.Link(from, draft) != nil {

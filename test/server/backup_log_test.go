@@ -88,6 +88,10 @@ func TestContinuousBackup_SurvivesLostDisk(t *testing.T) {
 			t.Errorf("the backups are %+v, want the first one and the manual one", all)
 		}
 
+		var list bytes.Buffer
+		must(t, (&cli.BackupListCmd{StoreFlags: cli.StoreFlags{Set: settings}}).Execute(&list))
+		wantContains(t, "the list", list.String(), "log until")
+
 		data, said := restoreFrom(t, cli.RestoreCmd{}, settings, s) // The server never shuts down.
 		wantContains(t, "the output", said, "commits from the log", "2 uploaded files")
 		wantSessionsKept(t, data, true)

@@ -50,7 +50,7 @@ async function startS3() {
 }
 
 async function start(dir, settings) {
-  const server = await Server.startIn(dir, settings, 0, ['tenants.demo.profile=bench']);
+  const server = await Server.startIn(dir, settings, 0, ['tenants.demo.profile=bench', 'log.level=error']);
   children.push(server.process);
   return server;
 }
