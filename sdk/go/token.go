@@ -173,5 +173,8 @@ func (c *Client) dropUser() {
 }
 
 func isTokenExpired(err error) bool {
+	if hasCode(err, CodeExpired) {
+		return toError(err).Reason == "token_predates_restore"
+	}
 	return hasCode(err, CodeUnauthorized) && (toError(err).Reason == "token_expired" || toError(err).Reason == "token_outdated")
 }

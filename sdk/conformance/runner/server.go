@@ -125,7 +125,8 @@ func (s *server) backUp(ctx context.Context) error {
 	return s.run(ctx, "backup", "saved", "--addr", strings.TrimPrefix(s.urls.Load().Internal, "http://"))
 }
 
-func (s *server) restore(ctx context.Context) error {
+// restore restarts the server from its backup. If endSessions is set, it marks the restore as one that lacks its log.
+func (s *server) restore(ctx context.Context, endSessions bool) error {
 	s.kill()
 	if err := os.Rename(filepath.Join(s.dir, "data"), filepath.Join(s.dir, "old")); err != nil {
 		return err
@@ -133,7 +134,21 @@ func (s *server) restore(ctx context.Context) error {
 	if err := s.run(ctx, "restore", "backups/saved", "data", "--key-file", "old/keys/_encryption.key"); err != nil {
 		return err
 	}
-	return s.start(ctx)
+	if endSessions {
+		now := []byte(time.Now().Format(time.RFC3339))
+		if err := os.WriteFile(filepath.Join(s.dir, "data", "incomplete-restore.txt"), now, 0o600); err != nil {
+			return err
+		}
+	}
+	if err := s.start(ctx); err != nil {
+		return err
+	}
+	for user := range s.accountTokens.Range { // The restore may have revoked the runner's own tokens.
+		if err := s.addAccountUser(ctx, user.(string)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *server) run(ctx context.Context, args ...string) error {

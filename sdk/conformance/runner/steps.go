@@ -69,7 +69,9 @@ var actions = map[string]stepFunc{
 	"post_to_groups": (*run).postToGroups,
 	"group":          (*run).group,
 	"back_up":        func(r *run, _ arguments) (object, error) { return nil, r.server.backUp(r.ctx) },
-	"restore":        func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx) },
+	"restore":        func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx, false) },
+
+	"restore_without_log": func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx, true) },
 	"crash_server": func(r *run, _ arguments) (object, error) {
 		r.server.kill()
 		return nil, r.server.start(r.ctx)

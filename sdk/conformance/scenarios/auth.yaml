@@ -7,6 +7,7 @@ requirements:
   A6: signOut erases all of the user's local data, even if the session had ended before the client opened.
   A7: A refresh that fails with device_signed_out erases all but the outbox, because a restored server gives the same error.
   A8: signOut erases the data and the stored session before it waits for the server. It can still refresh its token for that request.
+  A9: A restore that ends all sessions erases nothing. A client with getToken fetches a new token, and the built-in sign-in asks the user again.
 
 scenarios:
   - name: token-expires-offline
@@ -112,6 +113,41 @@ scenarios:
       - close
       - start: {sign_in: $account}
       - expect: {messages: [private-received, queued]}
+
+  - name: restore-requires-sign-in
+    checks: [A9]
+    account: true
+    own_server: true
+    steps:
+      - post: {text: private-received}
+      - start: {sign_in: $account}
+      - back_up
+      - offline
+      - send: {text: queued}
+      - restore_without_log
+      - repair
+      - expect: {status: signed_out}
+      - close
+      - offline
+      - open: {sign_in: {}}
+      - stored: {text: private-received, want: {count: {at_least: 1}}}
+      - close
+      - repair
+      - start: {sign_in: $account}
+      - expect: {messages: [private-received, queued]}
+
+  - name: restore-renews-token
+    checks: [A9]
+    own_server: true
+    steps:
+      - post: {text: received}
+      - start: {token_url: $token_url}
+      - back_up
+      - offline
+      - send: {text: queued}
+      - restore_without_log
+      - repair
+      - expect: {status: online, messages: [received, queued]}
 
   - name: refresh-token
     checks: [A4]
