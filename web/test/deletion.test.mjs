@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
+import { sampleImage, upload } from './samples.mjs';
 
 const phone = { viewport: { width: 390, height: 780 } };
 const sheet = ({ page }) => page.getByRole('dialog');
@@ -64,4 +65,25 @@ browserTest('a deleted post keeps its comments until a moderator deletes them to
   await sheet(ann).getByRole('button', { name: 'Delete', exact: true }).click();
   await placeholder.waitFor({ state: 'detached' });
   assert.equal((await cat.call('Posts.List', { conversation_id })).posts, undefined);
+});
+
+browserTest('a deleted sticker pack leaves the stickers that were sent', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.person('Bob', phone)];
+  const conversation_id = await fixture.direct(ann, bob);
+  const { ref } = await upload(ann, await sampleImage('bay', 128, 128));
+  const { pack_id } = await ann.call('Stickers.CreatePack', { request_id: '1', title: 'Bays', stickers: [{ ref }] });
+  const { pack } = await bob.call('Stickers.GetPack', { pack_id });
+  await bob.call('Messages.Send', { conversation_id, content: { sticker: pack.stickers[0] } });
+  await ann.call('Stickers.DeletePack', { pack_id });
+  await bob.opens('Ann');
+  await until(128, () => bob.log.locator('img').evaluateAll((all) => all.at(-1)?.naturalWidth));
+});
+
+browserTest('the owner of a group deletes it beside Leave', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', phone), await fixture.apiUser('Bob')];
+  const club = await fixture.group('Club', ann, bob);
+  await goes(ann, `#/c/${club}/details`);
+  await ann.page.getByRole('button', { name: 'Delete group' }).click();
+  await sheet(ann).getByRole('button', { name: 'Delete group' }).click();
+  await until(undefined, () => bob.dialog(club));
 });

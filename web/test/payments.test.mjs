@@ -108,4 +108,13 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await sees(sheet, 'Deletion confirmed', 'deleted');
   assert.equal(await sheet.getByText('Lindenweg').count(), 0);
   assert.doesNotMatch(await ann.storedData(), /"value":{[^}]*Lindenweg/);
+
+  await click(sheet, 'Close');
+  await goTo('#/');
+  await ann.opens('Shirt Shop');
+  await ann.log.getByRole('button', { name: 'Pay again' }).waitFor();
+  await ann.call('Bots.Delete', { bot_id: bot.id });
+  await ann.page.reload();
+  await ann.log.getByText('Organic cotton').waitFor();
+  await ann.log.getByRole('button', { name: 'Pay again' }).waitFor({ state: 'detached' });
 });

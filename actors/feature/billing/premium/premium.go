@@ -46,6 +46,9 @@ func get(v *entity.View, _ *pb.GetPremiumRequest) (*pb.GetPremiumResponse, error
 		resp.Until = max(account.GetGrantedUntil(), account.GetBilling().GetPaidUntil())
 	}
 	for _, key := range policy.PremiumKeys() {
+		if key.Name == "max_bots" && !user.BotsEnabled.Of(v) { // Do not sell what no user can have.
+			continue
+		}
 		if standard, premium := key.Value(v.Policy()).(int), key.PremiumValue(v.Policy()); premium > standard {
 			resp.Limits = append(resp.Limits, &pb.PremiumLimit{Name: key.Name, Standard: uint64(standard), Premium: uint64(premium)})
 		}

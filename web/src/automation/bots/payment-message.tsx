@@ -10,7 +10,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { InlineKeyboard } from './keyboard.tsx';
 import { formatMoney, totalOf } from '../../i18n/money.ts';
 import '../../billing/payments/payments.css';
-import { log } from '../../store/state.ts';
+import { log, person } from '../../store/state.ts';
 import { strings } from '../../billing/payments/strings.ts';
 
 export function PaymentMessage({ dialog, message }: { dialog: Dialog; message: Message }) {
@@ -29,7 +29,9 @@ export function PaymentMessage({ dialog, message }: { dialog: Dialog; message: M
         <span class="soft">{t.invoice}</span>
         {invoice.test && <span class="chip warn">{strings.test}</span>}
       </span>
-      {!message.body.markup && <InlineKeyboard dialog={dialog} message={{ ...message, body: { markup } }} />}
+      {!message.body.markup && !person(invoice.bot_id!).gone && (
+        <InlineKeyboard dialog={dialog} message={{ ...message, body: { markup } }} />
+      )}
     </div>
   );
 }
