@@ -343,6 +343,7 @@ func remove(disk vfs.FS, path string) error {
 //
 //	kith store
 //	format 5
+//	contract 2
 //	incarnation 00c0ffee00c0ffee
 //	secret 5eed…
 //	place 1766000000123456789 1766000000987654321
@@ -354,6 +355,7 @@ func remove(disk vfs.FS, path string) error {
 // lines between them.
 type identity struct {
 	format      uint64
+	contract    uint32 // see DB.RaiseContract
 	incarnation uint64 // zero until the next Open generates one
 	secret      [secretBytes]byte
 	place       fileID
@@ -409,8 +411,11 @@ func birthTime(f vfs.File) (uint64, error) {
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func (id *identity) encode() []byte {
-	b := fmt.Appendf(nil, "kith store\nformat %d\nincarnation %016x\nsecret %x\nplace %d %d\n",
-		id.format, id.incarnation, id.secret, id.place.dir, id.place.file)
+	b := fmt.Appendf(nil, "kith store\nformat %d\n", id.format)
+	if id.contract != 0 {
+		b = fmt.Appendf(b, "%s%d\n", contractPrefix, id.contract)
+	}
+	b = fmt.Appendf(b, "incarnation %016x\nsecret %x\nplace %d %d\n", id.incarnation, id.secret, id.place.dir, id.place.file)
 	for _, f := range id.files {
 		b = fmt.Appendf(b, "file %s %d %08x\n", f.name, f.bytes, f.sum)
 	}
@@ -445,6 +450,9 @@ func parseIdentity(b []byte) (id identity, err error) {
 	if err != nil {
 		return id, err
 	}
+	if id.contract, body, err = cutContract(body); err != nil {
+		return id, err
+	}
 	id.format = FormatVersion
 	in := bytes.NewReader(body)
 	secret := []byte(nil)
@@ -460,7 +468,7 @@ func parseIdentity(b []byte) (id identity, err error) {
 	return id, nil
 }
 
-// CheckFormat returns an error that wraps ErrVersion if dir holds a store of another format.
+// CheckFormat returns an error that wraps ErrVersion or ErrNewer if dir holds a store of another format.
 // It writes nothing. A missing or damaged store is left for Open to report.
 func CheckFormat(dir string) error {
 	if err := checkFormat(vfs.Default, dir); err != nil {
@@ -470,7 +478,7 @@ func CheckFormat(dir string) error {
 }
 
 func checkFormat(disk vfs.FS, dir string) error {
-	if _, err := readIdentity(disk, disk.PathJoin(dir, identityFile)); errors.Is(err, ErrVersion) {
+	if _, err := readIdentity(disk, disk.PathJoin(dir, identityFile)); errors.Is(err, ErrVersion) || errors.Is(err, ErrNewer) {
 		return err
 	}
 	return nil

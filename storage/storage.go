@@ -80,7 +80,7 @@ var (
 )
 
 // Open opens or creates the store in cfg.Dir. Problems that an operator can fix are reported as ErrInUse,
-// ErrForeign, ErrVersion, ErrDamaged, ErrMissing, ErrFull, ErrKeyRequired, ErrNotEncrypted or
+// ErrForeign, ErrVersion, ErrNewer, ErrDamaged, ErrMissing, ErrFull, ErrKeyRequired, ErrNotEncrypted or
 // keyring.ErrUnknownKey.
 //
 // After an error that leaves Pebble running (ErrStuck or a disk failure), the directory stays locked until
@@ -338,7 +338,7 @@ func (d *DB) Checkpoint(dir string) (err error) {
 	if err != nil {
 		return fmt.Errorf("read the checkpoint in %s: %w", dir, err)
 	}
-	return writeIdentity(d.cfg.disk(), dir, identityFile, identity{format: FormatVersion, secret: d.Secret(), files: there})
+	return writeIdentity(d.cfg.disk(), dir, identityFile, identity{format: FormatVersion, contract: d.contract(), secret: d.Secret(), files: there})
 }
 
 // Close closes the store. If a view is still open, it returns an error and the store

@@ -121,7 +121,11 @@ func (n *Node) openMember(c *identity, cfg host.Config) error {
 	if err != nil {
 		return err
 	}
-	if err = g.numberTenants(cfg.RetentionHashes()); err == nil {
+	cfg.Contract = func() uint32 { return g.machine.membership.Load().Contract }
+	if err = n.DB.RaiseContract(cfg.Contract()); err == nil {
+		err = g.numberTenants(cfg.RetentionHashes())
+	}
+	if err == nil {
 		g.machine.mu.Lock()
 		shards := g.machine.membership.Load().Shards
 		cfg.InitialOwnership = host.Ownership{Map: entity.ShardMap(0).With(shards), Set: shards.First}

@@ -114,6 +114,9 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	if c != nil {
 		return n.openMember(c, cfg)
 	}
+	if err := n.DB.RaiseContract(entity.Contract); err != nil {
+		return err
+	}
 	if n.Reader, err = host.Open(cfg); err != nil {
 		return err
 	}
@@ -182,6 +185,10 @@ func (n *Node) SharedKey(purpose string) []byte {
 func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 	if n.standalone.Load() != nil || !call.Method.ReadOnly() || n.Sharded() { // With several sets, every query is linearizable.
 		n.SubmitLocal(call, done)
+		return
+	}
+	if call.Method.Since > n.group.Load().machine.membership.Load().Contract {
+		done(entity.Result{Err: errClusterNotUpgraded.With(call.Method.Name)})
 		return
 	}
 	done = n.group.Load().guard(call, done)

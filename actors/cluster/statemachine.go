@@ -56,6 +56,9 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 	writes := append(e.writes[:len(e.writes):len(e.writes)], appliedWrite(from.EntryID))
 	if e.membership != nil {
 		writes = append(writes, entity.ClusterRow(membershipRow, e.membership.text()))
+		if err := m.db.RaiseContract(e.membership.Contract); err != nil {
+			return err
+		}
 	}
 	m.applying.Store(from.Index)
 	if err := m.db.Apply(writes); err != nil {

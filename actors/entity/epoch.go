@@ -106,10 +106,10 @@ func (v *View) epochs() []epoch {
 	return all
 }
 
-// Epoch returns the epoch of a client that has read the stores up to the given revisions. It returns "" during a
-// rolling upgrade, because older nodes may reject a request that has an epoch. Only queries may call it.
+// Epoch returns the epoch of a client that has read the stores up to the given revisions. It returns "" while the
+// cluster has nodes of contract 1, which reject a request that has an epoch. Only queries may call it.
 func (v *View) Epoch(read Revisions) string {
-	if v.query.Upgrading {
+	if v.query.Contract == 1 {
 		return ""
 	}
 	return v.formatEpoch(v.epochs(), read)

@@ -104,7 +104,7 @@ func (rules *epochRules) apply(tx *Tx, req proto.Message) (proto.Message, *Error
 		}
 	}
 	for _, f := range rules.fields {
-		if check.req.Has(f) && !check.repair(f) {
+		if check.req.Has(f.FieldDescriptor) && !check.repair(f) {
 			return nil, errMessageLost
 		}
 	}

@@ -28,8 +28,9 @@ type Env struct {
 	// Incarnation is the store's random id, which changes on restore and on recovery.
 	Incarnation uint64
 
-	// Upgrading means that some nodes of the cluster do not support Contract yet. Only queries use it.
-	Upgrading bool
+	// Contract is the newest contract that every node of the cluster supports, or 0 for this build's. Only queries
+	// use it.
+	Contract uint32
 
 	// Generation is the Generation of the store's revision. Only Steps use it.
 	Generation uint64

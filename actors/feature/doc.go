@@ -60,6 +60,8 @@
 //     true. A restore to an earlier time then repeats it, with Caller.Repeated.
 //   - If a command changes a setting of the account, set setting: true, so that the user's security
 //     log records it. If a server key can enforce rules with it, name its action in audit.
+//   - A restore reuses seqs. If a command names a message, give the field the if_lost option, and add a
+//     string field epoch (see ReactRequest). The kernel checks the seq before your handler runs.
 //   - Document every public method and event: /docs shows the comments. It extracts events, errors
 //     and limits from your Go code and script, so run `make generate` when those change.
 //
@@ -96,7 +98,10 @@
 //     of a row reveals it, do not export the table.
 //   - Numbers are permanent. Take the next free block of 16 for events and of 8 for tables.
 //     actors/pb/testdata/numbers.golden lists those in use.
-//   - Set since to entity.Contract, which is 1 until the first release.
+//   - Set since to one more than the last release's contract, which is the first line of
+//     actors/pb/testdata/released.txt. The first such declaration also raises entity.Contract. During a
+//     rolling upgrade, a new method's calls are rejected, and its tells and timers wait. So write a new
+//     table or event only from a new method, or from a Backfill hook, which also waits.
 //
 // Then run `make generate`, and accept the new numbers with `go test ./actors/pb -rewrite`.
 //
@@ -426,11 +431,12 @@
 // # Features in a custom server
 //
 // To run a feature that is not part of Kith, copy docs/example to servers/NAME. Its main function
-// registers the feature: kith.Main(todos.Feature). Such a feature follows three more rules:
+// registers the feature: kith.Main(todos.Feature). Such a feature follows four more rules:
 //
 //   - Its .proto file has its own package, shares a directory with its generated code, and uses fully
 //     qualified options: option (kith.v1.op), [(kith.v1.user_text) = SHARED].
 //   - Its event and table numbers are in the range 0x4000 to 0x6FFF, which Kith never uses.
+//   - Its declarations use since: 1, because the contract covers only Kith's own features.
 //   - Its service names must not collide with future Kith services, because clients call methods by
 //     service and name.
 package feature

@@ -331,6 +331,7 @@ func (c *Core) passivate(s *shard, a *Activation) {
 // is called about once a second.
 func (c *Core) Tick() {
 	defer c.timers.tick()
+	c.resumeAfterUpgrade()
 	c.consumers.tick()
 	defer c.deleter.resume()
 	defer c.sweeper.tick()

@@ -100,6 +100,8 @@ type Config struct {
 	InitialOwnership Ownership
 	// OtherSets is required if the replica can ever own less than all shards.
 	OtherSets OtherSets
+	// Contract, if set, returns the newest entity.Contract that every node of the cluster supports. It must be fast.
+	Contract func() uint32
 	// Full, if set, overrides Storage.Low in deciding when to accept only deletions.
 	Full func() bool
 	// Headroom, if set, returns the bytes that the disk can take before it is short of space. The daily write
@@ -225,6 +227,7 @@ type Core struct {
 	throttle      throttle
 	admission     admissionControl
 	budgets       timeBudgets
+	seenContract  uint32   // the cluster's contract at the last Tick
 	unknown       sync.Map // unknown method names that have been logged
 }
 
@@ -276,12 +279,25 @@ func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	if last.Refiring || last.At.Sub(c.Now()) > maxLate {
 		c.timers.refireAll()
 	}
+	if err := c.beginEpoch(view); err != nil {
+		c.End()
+		return c, err
+	}
 	if err := errors.Join(c.startConsumers(view, last), c.resumeOutbox(view), c.sweeper.start(view)); err != nil {
 		c.End()
 		return c, err
 	}
 	r.core.Store(c)
 	return c, nil
+}
+
+// beginEpoch records the last revision of a restored store, before a Step can reuse the revisions after it.
+func (c *Core) beginEpoch(view entity.Reader) error {
+	writes, err := entity.BeginEpoch(view, c.Storage.Incarnation())
+	if err != nil || len(writes) == 0 {
+		return err
+	}
+	return c.commit(writes)
 }
 
 // End stops the Core from starting new work, so that another Core can replace it. Uncommitted outcomes are

@@ -29,7 +29,8 @@ type outbox struct {
 	mu      sync.Mutex // guards the fields below
 	pairs   map[pair]*pairQueue
 	to      map[entity.Ref]int // by receiver: number of senders with pending tells
-	blocked map[entity.Ref]int // by receiver: number of senders blocked on an unknown method
+	blocked map[entity.Ref]int // by receiver: number of senders blocked on an unknown or gated method
+	gated   []*entity.Tell     // the heads of the pairs that wait for an upgrade
 
 	spilled  map[entity.Ref]int          // by sender: the pairs with more tells than are in memory
 	callers  map[entity.Ref]*callerTells // by caller
@@ -165,6 +166,8 @@ func (o *outbox) deliver(t *entity.Tell) {
 	case o.core.Deletions().Has(t.From.Tenant): // dropTenants removes it.
 	case t.Unknown:
 		o.holdUnknown(t)
+	case o.core.awaitsUpgrade(t):
+		o.holdForUpgrade(t)
 	case t.Call.Method == nil && !t.Call.To.IsExternal():
 		o.deadLetter(t, "this server cannot read the request")
 	case o.core.Policy(t.Call.To.Tenant) == nil:
@@ -180,12 +183,17 @@ func (o *outbox) deliver(t *entity.Tell) {
 // knows the method starts. Dropping it would break the exactly-once guarantee.
 func (o *outbox) holdUnknown(t *entity.Tell) {
 	o.mu.Lock()
+	o.block(t)
+	o.mu.Unlock()
+	o.core.logUnknownMethod(t.Method())
+}
+
+// block counts a tell that cannot be delivered yet. o.mu must be held.
+func (o *outbox) block(t *entity.Tell) {
 	if o.blocked == nil {
 		o.blocked = map[entity.Ref]int{}
 	}
 	o.blocked[t.Call.To]++
-	o.mu.Unlock()
-	o.core.logUnknownMethod(t.Method())
 }
 
 // logUnknownMethod logs, once for each method, that a command with an unknown method is waiting.
@@ -478,7 +486,7 @@ func (c *Core) PendingTells() int {
 }
 
 // Settled reports whether all calls are released and all tells between entities are delivered, except
-// tells blocked on an unknown method.
+// tells blocked on an unknown method or on an upgrade.
 func (c *Core) Settled() bool {
 	if !c.Idle() {
 		return false
@@ -486,7 +494,7 @@ func (c *Core) Settled() bool {
 	c.outbox.mu.Lock()
 	defer c.outbox.mu.Unlock()
 	for to, q := range c.outbox.pairs {
-		if !to.to.IsExternal() && !q.tells[0].Unknown {
+		if !to.to.IsExternal() && !q.tells[0].Unknown && !c.awaitsUpgrade(q.tells[0]) {
 			return false
 		}
 	}

@@ -145,7 +145,7 @@ func (c *Core) retentionLag() (late time.Duration) {
 
 func (s *sweeper) tick() {
 	s.followTenants()
-	for i := 0; i < sweptPerTick && len(s.tenants) > 0 && s.running.Load() == 0; i++ {
+	for i := 0; i < sweptPerTick && len(s.tenants) > 0 && s.running.Load() == 0 && !s.core.upgrading(); i++ {
 		done, err := s.next()
 		if err != nil {
 			s.core.metrics.unreadable.Inc()

@@ -76,7 +76,7 @@ func (c *Core) FireOverdue(at time.Time) (left bool) {
 	defer c.closeView(view)
 	for shard := c.Owned().First; shard < c.Owned().End && !left; shard++ {
 		_, _ = entity.DueTimers(view, shard, at, func(d entity.DueTimer) bool { // tick reports errors.
-			left = c.Policy(d.Ref.Tenant) != nil && c.Registry.HasTimerMethod(&d) && !c.timers.failed(&d)
+			left = c.Policy(d.Ref.Tenant) != nil && c.canFire(&d) && !c.timers.failed(&d)
 			return !left
 		})
 	}
@@ -153,7 +153,7 @@ func (t *timerRunner) refireSome() {
 		}
 		err := entity.TimersAfter(view, t.shard, t.last, func(d entity.DueTimer) bool {
 			t.last = &d
-			if c.Policy(d.Ref.Tenant) != nil && c.Registry.HasTimerMethod(&d) && t.begin(&d) {
+			if c.Policy(d.Ref.Tenant) != nil && c.canFire(&d) && t.begin(&d) {
 				c.post(d.Ref, &Job{due: &d}, 0)
 				room--
 			}
@@ -205,6 +205,9 @@ func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 			unknown++
 			c.logUnknownMethod(d.Method())
 			return true
+		}
+		if !c.canFire(&d) {
+			return true // resumeAfterUpgrade scans the shard again.
 		}
 		oldest = cmp.Or(oldest, d.At) // Running timers still have rows, so they count.
 		if posted == most {

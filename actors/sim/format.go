@@ -111,7 +111,7 @@ func (p *printer) reply(out entity.Outcome) {
 	for i := range r.Descriptor().Fields().Len() {
 		fd := r.Descriptor().Fields().Get(i)
 		switch {
-		case !r.Has(fd):
+		case !r.Has(fd), isEpoch(fd):
 		case fd.IsList() && fd.Message() != nil:
 			for j := range r.Get(fd).List().Len() {
 				items = append(items, p.item(fd, r.Get(fd).List().Get(j).Message().Interface()))
@@ -234,6 +234,11 @@ func (p *printer) fields(m proto.Message) string {
 		fmt.Fprintf(&b, " (%d bytes unknown)", n)
 	}
 	return b.String()
+}
+
+// isEpoch matches the epochs in a sync response. They are opaque, and depend on the number of stores.
+func isEpoch(fd protoreflect.FieldDescriptor) bool {
+	return fd.ContainingMessage().Name() == "SyncResponse" && strings.HasSuffix(string(fd.Name()), "epoch")
 }
 
 // value prints a field. A repeated field is printed value by value.

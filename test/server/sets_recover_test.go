@@ -37,7 +37,8 @@ func TestSetsRecover_LosesOnlyWhatTheSurvivorLacks(t *testing.T) {
 	phone := a.connect(t, dan, "phone")
 	lostSeq := b.SendText(t, cat, remoteID, "lost")
 	nextEvent[pb.MessageSent](t, a, phone.events)
-	token := phone.sync(t, "").Token
+	synced := phone.sync(t, "")
+	token := synced.Token
 	known := phone.Positions()
 	b.erase(t, erased)
 	kept := a.SendText(t, ann, localID, "kept")
@@ -56,6 +57,10 @@ func TestSetsRecover_LosesOnlyWhatTheSurvivorLacks(t *testing.T) {
 	if seq := a.SendText(t, ann, localID, "after"); seq != kept+1 {
 		t.Errorf("the other set continues at seq %d, want %d", seq, kept+1)
 	}
+	a.wantLost(t, dan, remoteID, lostSeq, synced.Epoch, true)
+	a.wantLost(t, dan, remoteID, lostSeq-1, synced.Epoch, false)
+	a.wantLost(t, dan, remoteID, lostSeq, a.syncAs(t, dan, "").Epoch, false)
+	a.wantLost(t, ann, localID, kept+1, synced.Epoch, false)
 	phone = dialDevice(t, a.Socket, a.DeviceToken(t, dan, "phone", time.Hour), known)
 	for channel, at := range phone.Positions() {
 		if isRecovered := channel == fmt.Sprint("c:", remoteID); isRecovered == (at.Epoch == known[channel].Epoch) {

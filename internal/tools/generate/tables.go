@@ -141,7 +141,14 @@ func (a *publicAPI) javaMethods(g *protogen.GeneratedFile) {
 			g.P("  }")
 		}
 	}
-	g.P("}")
+	g.P("\n  /** Returns the number of the epoch field in a method's request, or 0 if it has none. */")
+	g.P("  public static int epochField(String method) {\n    switch (method) {")
+	for _, m := range a.methods {
+		if number := fieldNumber(m.Input, "epoch"); number != 0 {
+			g.P(fmt.Sprintf("      case %q: return %d;", m.name(), number))
+		}
+	}
+	g.P("      default: return 0;\n    }\n  }\n}")
 }
 
 func (a *publicAPI) javaEvents(g *protogen.GeneratedFile) {

@@ -63,6 +63,10 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		s.syncToken = s.next(v.Self())
 	}
 	resp.Token = s.seal(v)
+	resp.Epoch = v.Epoch(s.read(v.Self()))
+	if resp.Reset_ && resp.Epoch != "" {
+		resp.PreviousEpoch = epochOfToken(v, req.Token)
+	}
 	if req.People {
 		var dialogs []*pb.DialogItem
 		for _, d := range resp.Dialogs {

@@ -2,7 +2,6 @@ package dialogs
 
 import (
 	"crypto/hmac"
-	"crypto/subtle"
 	"encoding/base64"
 	"encoding/binary"
 	"slices"
@@ -65,14 +64,35 @@ func (t syncToken) seal(v *entity.View) string {
 		body = binary.BigEndian.AppendUint64(t.ownSince.AppendTo(body), t.skipped)
 	}
 	salt := v.KeyedHash("sync salt", v.Caller().User, strconv.FormatInt(v.Now().UnixNano(), 10), string(body))[:nonceBytes/2]
-	nonce := nonceOf(v, salt, body)
-	xorKeyStream(v, nonce, body)
+	nonce := nonceOf(v, v.Incarnation(), salt, body)
+	v.XORKeyStream("sync pad", string(nonce), body)
 	return base64.RawURLEncoding.EncodeToString(append(nonce, body...))
 }
 
 // openToken decrypts a token. It returns the zero token, which forces a full sync, if s was tampered with,
 // or was issued to another user, by another server or before a restore.
 func openToken(v *entity.View, s string) (syncToken, error) {
+	return openTokenOf(v, s, v.Incarnation())
+}
+
+// epochOfToken returns the epoch in which a token was issued.
+func epochOfToken(v *entity.View, s string) string {
+	return v.EarlierEpoch(func(incarnation uint64) (entity.Revisions, bool) {
+		t, err := openTokenOf(v, s, incarnation)
+		return t.read(v.Self()), err == nil && !(t.since.IsZero() && t.until.IsZero())
+	})
+}
+
+// read returns the latest revisions from which the device may have data.
+func (t syncToken) read(user entity.Ref) entity.Revisions {
+	if t.until.IsZero() {
+		return t.since
+	}
+	return t.next(user).since
+}
+
+// openTokenOf is openToken for a token from any incarnation of the store.
+func openTokenOf(v *entity.View, s string, incarnation uint64) (syncToken, error) {
 	if s == "" {
 		return syncToken{}, nil
 	}
@@ -81,8 +101,8 @@ func openToken(v *entity.View, s string) (syncToken, error) {
 		return syncToken{}, errInvalidSyncToken
 	}
 	nonce, body := b[:nonceBytes], b[nonceBytes:]
-	xorKeyStream(v, nonce, body)
-	if !hmac.Equal(nonce, nonceOf(v, nonce[:nonceBytes/2], body)) {
+	v.XORKeyStream("sync pad", string(nonce), body)
+	if !hmac.Equal(nonce, nonceOf(v, incarnation, nonce[:nonceBytes/2], body)) {
 		return syncToken{}, nil
 	}
 	since, rest, hasSince := entity.CutRevisions(body[afterBytes:])
@@ -99,14 +119,7 @@ func openToken(v *entity.View, s string) (syncToken, error) {
 }
 
 // nonceOf binds a token's plaintext to the caller and to the incarnation that its revisions refer to.
-func nonceOf(v *entity.View, salt, body []byte) []byte {
-	check := v.KeyedHash("sync check", v.Caller().User, strconv.FormatUint(v.Incarnation(), 10), string(salt), string(body))
+func nonceOf(v *entity.View, incarnation uint64, salt, body []byte) []byte {
+	check := v.KeyedHash("sync check", v.Caller().User, strconv.FormatUint(incarnation, 10), string(salt), string(body))
 	return slices.Concat(salt, check[:nonceBytes/2])
-}
-
-// xorKeyStream encrypts or decrypts body in place, using the keyed hash in counter mode.
-func xorKeyStream(v *entity.View, nonce, body []byte) {
-	for block := 0; len(body) > 0; block++ {
-		body = body[subtle.XORBytes(body, body, v.KeyedHash("sync pad", string(nonce), strconv.Itoa(block))):]
-	}
 }

@@ -2885,4 +2885,64 @@ public final class Api {
       return new Method<>("Profiles.Find", FindNameRequest.getDefaultInstance(), FindNameResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
   }
+
+  /** Returns the number of the epoch field in a method's request, or 0 if it has none. */
+  public static int epochField(String method) {
+    switch (method) {
+      case "Messages.Send": return 120;
+      case "Messages.Edit": return 120;
+      case "Messages.Revoke": return 120;
+      case "Messages.Delete": return 120;
+      case "Messages.ClearHistory": return 120;
+      case "Messages.Forward": return 120;
+      case "Assistants.Stop": return 120;
+      case "Assistants.Grant": return 120;
+      case "Polls.Create": return 120;
+      case "Polls.Vote": return 120;
+      case "Polls.Close": return 120;
+      case "Bots.Press": return 120;
+      case "Payments.Begin": return 120;
+      case "Channels.View": return 120;
+      case "Receipts.MarkRead": return 120;
+      case "Receipts.MarkDelivered": return 120;
+      case "Dialogs.SetDraft": return 120;
+      case "Albums.Create": return 120;
+      case "Albums.Change": return 120;
+      case "Albums.Add": return 120;
+      case "Albums.Caption": return 120;
+      case "Albums.Remove": return 120;
+      case "Favourites.Set": return 120;
+      case "Browsing.Record": return 120;
+      case "Browsing.Delete": return 120;
+      case "Comments.Open": return 120;
+      case "Threads.Open": return 120;
+      case "Threads.SetFollowing": return 120;
+      case "Threads.MarkRead": return 120;
+      case "Notices.MarkSeen": return 120;
+      case "Meetups.Change": return 120;
+      case "Meetups.Move": return 120;
+      case "Meetups.Cancel": return 120;
+      case "Meetups.Answer": return 120;
+      case "Meetups.RemoveAttendee": return 120;
+      case "Meetups.CheckIn": return 120;
+      case "Discovery.SetFeedback": return 120;
+      case "Discovery.Dismiss": return 120;
+      case "Posts.Change": return 120;
+      case "Posts.View": return 120;
+      case "Encryption.Ack": return 120;
+      case "Live.Start": return 120;
+      case "Live.Move": return 120;
+      case "Live.Stop": return 120;
+      case "Files.Open": return 120;
+      case "Pins.Pin": return 120;
+      case "Pins.Unpin": return 120;
+      case "Previews.Set": return 120;
+      case "Reactions.React": return 120;
+      case "Reminders.Set": return 120;
+      case "Reminders.Cancel": return 120;
+      case "Timers.Schedule": return 120;
+      case "Reports.Send": return 120;
+      default: return 0;
+    }
+  }
 }

@@ -1,0 +1,56 @@
+package server_test
+
+import (
+	"fmt"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/internal/server/servertest"
+)
+
+// hasWaitingTell reports whether the outbox of any shard has a tell of a method.
+func (s *testServer) hasWaitingTell(t *testing.T, method string) (found bool) {
+	t.Helper()
+	for shard := range uint16(entity.Shards) {
+		must(t, s.Host.Registry.Outbox(s.DB, shard, func(tell *entity.Tell) bool {
+			found = found || tell.Method() == method
+			return true
+		}))
+	}
+	return found
+}
+
+// The cluster keeps contract 1 while one node is down, as it would if that node ran the last release.
+func TestClusterUpgrade_GatesSecondContract(t *testing.T) {
+	t.Parallel()
+	a, b, c := startCluster(t)
+	chat := a.createClub(t)
+	a.SendText(t, "ann", chat, "hello")
+	a.wantEqualStores(t, 3)
+	for _, s := range []*testServer{a, b, c} {
+		s.Close(t)
+		s.setContract(t, 1)
+	}
+	a = a.restart(t)
+	b = b.restart(t).awaitReady(t)
+	a.awaitReady(t).makeLeader(t)
+
+	request := fmt.Sprintf(`{"conversation_id":%s}`, chat)
+	_, err := b.Call("ann", "Receipts.ReadThrough", request)
+	servertest.WantError(t, "a method of contract 2", err, "until all nodes of the cluster are upgraded")
+	if epoch := b.syncAs(t, "ann", "").Epoch; epoch != "" {
+		t.Errorf("the epoch is %q, although the old node would reject it", epoch)
+	}
+	b.MustCall(t, "ann", "Groups.Dissolve", request, &struct{}{})
+	a.AwaitSettled()
+	if !a.hasWaitingTell(t, "Messages.PurgePage") {
+		t.Error("a tell of contract 2 has not waited")
+	}
+
+	c.restart(t)
+	servertest.Eventually(t, "the tell has run", func() bool { return !a.hasWaitingTell(t, "Messages.PurgePage") })
+	servertest.Eventually(t, "syncs have an epoch", func() bool { return b.syncAs(t, "ann", "").Epoch != "" })
+	if _, parked, err := a.Host.Leading().DeadLetters(1); parked != 0 || err != nil {
+		t.Errorf("there are %d dead letters (%v), want none", parked, err)
+	}
+}
