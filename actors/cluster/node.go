@@ -114,7 +114,7 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	if c != nil {
 		return n.openMember(c, cfg)
 	}
-	if err := n.DB.RaiseContract(entity.Contract); err != nil {
+	if err := recordContract(n.DB); err != nil {
 		return err
 	}
 	if n.Reader, err = host.Open(cfg); err != nil {

@@ -172,6 +172,9 @@ func (r *rollForward) replaySet(ctx context.Context, dir, files string, cut *bac
 	if err != nil {
 		return fmt.Errorf("replay the log: %w", err)
 	}
+	if _, err := cluster.AdoptContract(db); err != nil {
+		return err
+	}
 	if cut != nil && result.Reached.Revision < cut.Revisions[shards.First] {
 		return fmt.Errorf("%s; restore all replica sets with --at %s", result.Gap, backup.FormatTime(result.Reached.Time()))
 	}

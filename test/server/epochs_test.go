@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"kith/internal/cli"
 	"kith/internal/server/servertest"
 )
 
@@ -200,4 +201,24 @@ func TestEpochs_ClusterRecordsRestore(t *testing.T) {
 	if got, want := c.syncAs(t, "bob", "").Epoch, a.syncAs(t, "bob", "").Epoch; got != want {
 		t.Errorf("two nodes have the epochs %q and %q", got, want)
 	}
+}
+
+// The restore point is the end of the log, not the checkpoint.
+func TestEpochs_MessagesFromLogSurvive(t *testing.T) {
+	t.Parallel()
+	settings := []string{"backup.dir=" + t.TempDir()}
+	s := startServer(t, t.TempDir(), settings...)
+	chat := s.OpenDirect(t)
+	s.awaitSafe(t)
+	logged := s.SendText(t, "ann", chat, "logged")
+	s.awaitSafe(t)
+	data, _ := restoreFrom(t, cli.RestoreCmd{}, settings, s)
+	lost := s.SendText(t, "ann", chat, "lost")
+	epoch := s.syncAs(t, "bob", "").Epoch
+	s.Close(t)
+
+	s = startServer(t, data)
+	s.SendText(t, "ann", chat, "new")
+	s.wantLost(t, "bob", chat, logged, epoch, false)
+	s.wantLost(t, "bob", chat, lost, epoch, true)
 }

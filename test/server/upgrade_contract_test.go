@@ -1,10 +1,14 @@
 package server_test
 
 import (
+	"encoding/binary"
 	"fmt"
+	"io"
+	"path/filepath"
 	"testing"
 
 	"kith/actors/entity"
+	"kith/internal/cli"
 	"kith/internal/server/servertest"
 )
 
@@ -53,4 +57,19 @@ func TestClusterUpgrade_GatesSecondContract(t *testing.T) {
 	if _, parked, err := a.Host.Leading().DeadLetters(1); parked != 0 || err != nil {
 		t.Errorf("there are %d dead letters (%v), want none", parked, err)
 	}
+}
+
+func TestUpgrade_RestoreRefusesLogOfNewerBuild(t *testing.T) {
+	t.Parallel()
+	settings := []string{"backup.dir=" + t.TempDir()}
+	s := startServer(t, t.TempDir(), settings...)
+	chat := s.OpenDirect(t)
+	s.awaitSafe(t)
+	must(t, s.DB.Commit([]entity.Write{entity.ClusterRow("contract", binary.BigEndian.AppendUint32(nil, entity.Contract+1))}))
+	s.SendText(t, "ann", chat, "after the upgrade")
+	s.awaitSafe(t)
+	cmd := cli.RestoreCmd{}
+	cmd.Set = append(settings, "data_dir="+filepath.Join(t.TempDir(), "data"))
+	cmd.KeyFiles = []string{s.Config.DefaultKeyFile()}
+	servertest.WantError(t, "a restore", cmd.Execute(io.Discard, io.Discard), "a newer version of kith")
 }
