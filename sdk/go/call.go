@@ -27,6 +27,7 @@ const (
 // retry. To retry a command across restarts, use [Enqueue].
 func Call[Req, Res any](ctx context.Context, c *Client, method api.Method[Req, Res], req *Req) (*Res, error) {
 	request, _ := withRequestID(any(req).(proto.Message))
+	request = withEpoch(request, c.Epoch())
 	resp := new(Res)
 	if err := c.call(ctx, method.MethodInfo, request, any(resp).(proto.Message)); err != nil {
 		return nil, publicError(ctx, err)

@@ -119,7 +119,8 @@ func (c *Client) dropCache() {
 	for id := range c.views {
 		c.dropChat(id)
 	}
-	for id := range c.threads {
+	for id, t := range c.threads {
+		t.read = 0
 		c.restartThread(id, transport.Position{})
 	}
 	for _, list := range c.threadLists {

@@ -107,6 +107,9 @@ type queued struct {
 	QueuedAt time.Time
 	SentAt   time.Time // the time of the first attempt, or zero
 	After    uint64    // the chat's last seq at the first attempt
+	Epoch    string    // the server's epoch when the item was queued, or empty if it is not known yet
+	RootChat uint64    // for an item in a thread, the chat of the thread's root
+	RootSeq  uint64
 	Error    *Error
 	Upload   *upload // the file to upload first, if any
 
@@ -137,6 +140,7 @@ func (q *queued) echoIn(log *messageLog, me string) uint64 {
 }
 
 func (c *Client) enqueue(method api.MethodInfo, req proto.Message, file *upload) (string, error) {
+	epoch := c.Epoch() // Before the read position, which a sync may replace meanwhile.
 	req, id := withRequestID(c.withLastSeen(req))
 	if id == "" {
 		return "", newError(CodeInvalid, "%s has no request_id, so it cannot be queued; use Call", method.Name)
@@ -151,6 +155,11 @@ func (c *Client) enqueue(method api.MethodInfo, req proto.Message, file *upload)
 	}
 	c.mu.Lock()
 	q := &queued{ID: id, Order: c.nextOrder(), Owner: c.owner, Method: method, QueuedAt: c.opts.Now(), Upload: file, request: req}
+	q.Epoch = epoch
+	if t := c.threads[chatOf(req)]; t != nil {
+		q.RootChat = t.chatID
+		q.RootSeq = t.root
+	}
 	existing := c.findItem(id)
 	full := len(c.outbox) >= c.opts.MaxOutbox
 	c.mu.Unlock()

@@ -32,7 +32,7 @@ func (c *Client) sendOutbox(ctx context.Context) {
 		defer c.mu.Unlock()
 		for _, q := range c.outbox {
 			chatID := chatOf(q.request)
-			if ctx.Err() != nil || q.Error != nil || busy[chatID] {
+			if ctx.Err() != nil || q.Error != nil || busy[chatID] || c.awaitsEpoch() {
 				continue
 			}
 			busy[chatID] = true
@@ -60,7 +60,7 @@ func (c *Client) awaitOutbox(ctx context.Context) {
 		if q.Upload != nil && q.Error == nil {
 			uploading[chatOf(q.request)] = true
 		}
-		awaited[q.ID] = !uploading[chatOf(q.request)]
+		awaited[q.ID] = !uploading[chatOf(q.request)] && !c.awaitsEpoch()
 	}
 	c.mu.Unlock()
 	pending := Observable[bool]{c, c.ctx, &c.outboxChanged, func() bool {
@@ -116,7 +116,7 @@ func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error)
 	if q.Method.Name != api.MessagesSend.Name {
 		resp = &emptypb.Empty{}
 	}
-	err = c.call(ctx, q.Method, q.request, resp)
+	err = c.sendItem(ctx, q, resp)
 	return sent.Seq, err
 }
 

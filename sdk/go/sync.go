@@ -18,7 +18,8 @@ const (
 // syncCursor is the position up to which the cache has all changes.
 type syncCursor struct {
 	Token   string
-	Partial bool // more pages follow
+	Partial bool   // more pages follow
+	Epoch   string // see Client.Epoch
 }
 
 // sync sends the pending read markers, and fetches all changes since the cursor.
@@ -84,7 +85,8 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 			c.applyChange(change, names)
 		}
 	}
-	c.cursor = syncCursor{page.Token, page.More}
+	c.adoptEpoch(page)
+	c.cursor = syncCursor{page.Token, page.More, page.Epoch}
 	c.markUnsaved(cursorKey)
 	if !done {
 		return
@@ -93,6 +95,7 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 	c.partialChanged.notify()
 	c.setStatus(Online)
 	c.hasSynced = true
+	c.needSend.fire() // See awaitsEpoch.
 	c.needHistory.fire()
 	c.needSubscribe.fire()
 	c.needReactions.fire()

@@ -63,6 +63,7 @@ type proxy struct {
 	conns       map[net.Conn]bool
 	offline     bool
 	newer       bool // Imitate a newer server.
+	hidesEpochs bool // Imitate a server that has no epochs.
 	faults      []*fault
 	repaired    chan struct{} // Closed to release the held replies.
 	counts      map[string]int

@@ -137,6 +137,9 @@ func (s *socket) onReply(frame []byte) error {
 	if token, ok := s.syncTokens.LoadAndDelete(reply.Id); ok && reply.Rpc != nil && len(s.outage()) > 0 {
 		frame = s.partialFrame(&reply, token.(string))
 	}
+	if method == syncMethod && reply.Rpc != nil && s.isHidingEpochs() {
+		frame = s.frameWithoutEpochs(&reply)
+	}
 	if s.isNewer() && (reply.Id != 0 || reply.Push != nil) {
 		frame = s.newerFrame(&reply, method)
 	}

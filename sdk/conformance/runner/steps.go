@@ -86,6 +86,8 @@ var actions = map[string]stepFunc{
 	"newer_server":  infallible(func(r *run, _ arguments) { r.proxy.locked(func() { r.proxy.newer = true }) }),
 	"outage":        (*run).startOutage,
 	"end_outage":    infallible(func(r *run, _ arguments) { r.proxy.setOutage(nil) }),
+	"hide_epochs":   infallible(func(r *run, _ arguments) { r.proxy.hideEpochs(true) }),
+	"show_epochs":   infallible(func(r *run, _ arguments) { r.proxy.hideEpochs(false) }),
 	"short_tokens":  infallible(func(r *run, a arguments) { r.proxy.locked(func() { r.proxy.tokenTTL = a.duration() }) }),
 	"expire_tokens": infallible((*run).expireTokens),
 	"wait":          infallible(func(_ *run, a arguments) { time.Sleep(a.duration()) }),

@@ -17,7 +17,7 @@ const writeDelay = 1000;
 const isList = (value: unknown) => Array.isArray(value) && value.every((item) => item && typeof item === 'object');
 
 function isValid([key, value]: [string, unknown]): boolean {
-  if (key === 'token') return typeof value === 'string';
+  if (key === 'token' || key === 'epoch') return typeof value === 'string';
   if (key === 'paging') return typeof value === 'boolean';
   return isList(key.startsWith('log:') ? (value as Log | undefined)?.rows : value);
 }

@@ -13,6 +13,7 @@ const message = (seq: number, text: string, by = 'bob') => ({
 });
 const syncPage = (head: number, ...events: object[]) => ({
   token: `${head}`,
+  epoch: 'first',
   dialogs: [{ dialog: { conversation_id: 1, info: { type: 'GROUP' }, state: { head } }, through: head, events }],
 });
 function truncatedPage(event: { seq: number }) {

@@ -296,13 +296,21 @@ export class KithClient {
   }
 
   /**
+   * epoch is the server's epoch as of the last sync, or '' if it is unknown. The client adds it to each command. If
+   * your app keeps a seq for a long time, such as in a draft, keep the epoch with it and pass it with the command.
+   */
+  get epoch(): string {
+    return this.core.epoch.peek();
+  }
+
+  /**
    * edit queues a change to a sent message, and returns the outbox item's ID. A string replaces only the text or
    * caption, and needs a connection if the message is not cached.
    */
-  async edit(chatId: number, seq: number, change: string | Content): Promise<string> {
+  async edit(chatId: number, seq: number, change: string | Content, fields?: { epoch?: string }): Promise<string> {
     const content = typeof change === 'string' ? withText(await this.#contentOf(chatId, seq), change) : change;
     if (!content) throw new KithError('invalid', 'the message has no text or caption');
-    return this.outbox.enqueue('Messages.Edit', { conversation_id: chatId, seq, content });
+    return this.outbox.enqueue('Messages.Edit', { ...fields, conversation_id: chatId, seq, content });
   }
 
   /** delete queues the deletion of a message for everyone, and returns the outbox item's ID. */

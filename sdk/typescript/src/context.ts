@@ -1,3 +1,4 @@
+import type { Signal } from '@preact/signals-core';
 import type { Pins, PinStorage } from './encrypted-pins.ts';
 import type { KithError, Problem } from './errors.ts';
 import type { Hooks } from './hooks.ts';
@@ -41,6 +42,8 @@ export interface CoreOptions {
 export interface Context extends CoreOptions {
   /** The chats that must be encrypted. They stay so, whatever the server says later. */
   encrypted: Pins;
+  /** The server's epoch as of the last sync, or '' if it is unknown. It changes when the server is restored. */
+  epoch: Signal<string>;
   hooks: Hooks;
   timers: Timers;
   throttle: ReturnType<typeof createThrottle>;

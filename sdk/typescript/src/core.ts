@@ -1,10 +1,12 @@
 // The low-level API: connection, state, sync and outbox, without a storage layout or sign-in. Most apps should use
 // KithClient, which builds on it. Kith's web client uses it directly, because its tabs share one database.
 
+import { signal } from '@preact/signals-core';
 import { createConnection } from './connection.ts';
 import type { Context, CoreOptions } from './context.ts';
 import { createPins } from './encrypted-pins.ts';
 import { createOutboxQueue } from './outbox-queue.ts';
+import { targetsOf } from './outbox-restore.ts';
 import { createPeople } from './people.ts';
 import { createReactions } from './reactions.ts';
 import { createStore } from './store.ts';
@@ -34,12 +36,20 @@ export type Core = ReturnType<typeof createCore>;
 export function createCore(options: CoreOptions) {
   const timers = createTimers();
   const encrypted = createPins(options.pins);
-  const ctx: Context = { ...options, encrypted, timers, throttle: createThrottle(timers), hooks: {} };
+  const ctx: Context = {
+    ...options,
+    encrypted,
+    epoch: signal(''),
+    timers,
+    throttle: createThrottle(timers),
+    hooks: {},
+  };
   const connection = createConnection(ctx);
   const store = createStore(ctx);
   const people = createPeople(timers, connection.call);
   const outbox = createOutboxQueue(ctx, connection);
   outbox.policy.lastSeen = (chat) => store.dialogs.peek().get(chat)?.state?.read;
+  outbox.policy.targets = (item, chat) => targetsOf(item, [store.log(chat).peek(), store.openChats.get(chat)?.peek()]);
   const sync = createSync(ctx, connection, store, people, outbox);
   const reactions = createReactions(ctx, connection, store, outbox, sync);
   return { ...ctx, connection, store, people, outbox, sync, reactions };

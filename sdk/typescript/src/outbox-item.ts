@@ -11,6 +11,12 @@ export interface OutboxItem<M extends Method = Method> {
   at: number;
   /** For a message, a seq that is known to precede it. */
   afterSeq?: number;
+  /** The server's epoch when it was queued. After a restore, it keeps the seqs from being taken for newer messages. */
+  epoch?: string;
+  /** In an encrypted chat, the messages that it names. */
+  targets?: { seq: number; at?: number }[];
+  /** In a thread, the thread's root. */
+  root?: { chat: number; seq: number };
   /** Queued offline and never sent, so it can still be canceled. */
   held?: boolean;
   /** When it was first sent, in Unix ms. */
@@ -57,9 +63,12 @@ export const uploading = (item: OutboxItem) => Boolean(item.parts?.some((p) => !
 export const makesMessage = ({ method }: OutboxItem) =>
   method === 'Messages.Send' || method === 'Messages.Forward' || method === 'Polls.Create';
 
-/** isTargetDeleted reports whether a command failed because the message that it refers to was deleted or has expired. */
+/** reasonLost is the error reason of a command on a message that a restore of the server has lost. */
+export const reasonLost = 'message_lost';
+
+/** isTargetDeleted reports whether a command failed because the message that it refers to is gone. */
 export const isTargetDeleted = ({ reason }: KithError) =>
-  reason === 'message_revoked' || reason === 'message_not_found';
+  reason === 'message_revoked' || reason === 'message_not_found' || reason === reasonLost;
 
 /**
  * withoutQuote returns a reply that can be sent after the message that it quotes was deleted or shortened. It returns

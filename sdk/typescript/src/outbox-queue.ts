@@ -4,6 +4,7 @@
 import { batch, signal } from '@preact/signals-core';
 import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
+import { withEpoch } from './epoch.ts';
 import { isUnreachable, type KithError } from './errors.ts';
 import type { Method } from './methods.ts';
 import {
@@ -16,6 +17,7 @@ import {
   type EnqueueOptions,
   type OutboxItem,
 } from './outbox-item.ts';
+import { checkTargets, reopenThread } from './outbox-restore.ts';
 import { retryDelay } from './timers.ts';
 import { randomId } from './token.ts';
 
@@ -35,6 +37,12 @@ export interface OutboxPolicy {
   sendBeforeSync?: boolean;
   /** Returns the seq up to which the user has read a chat or thread. A new message carries it to the server. */
   lastSeen?(conversation: number): number | undefined;
+  /** Returns `targets` for a new item of an encrypted chat. */
+  targets?(item: OutboxItem, chat: number): OutboxItem['targets'];
+  /** Returns the root of a thread that has been opened. */
+  rootOf?(thread: number): OutboxItem['root'];
+  /** Reports whether items must wait for a sync, because their seqs come from a cache whose epoch is unknown. */
+  awaitsEpoch?(): boolean;
   /** Runs before an item is first sent. It can return fields to store, such as an earlier `sentAt`. */
   beforeSend?(item: OutboxItem): Promise<Partial<OutboxItem>> | undefined;
   /** Reports whether to retry an item even though the server may have forgotten its request ID. */
@@ -76,6 +84,12 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
       held: !connected.value,
       ...options,
     } as OutboxItem;
+    const chat = laneOf(item) ?? 0;
+    const root = policy.rootOf?.(chat);
+    const targets = chat > 0 && ctx.encrypted.has(chat) && policy.targets?.(item, chat);
+    if (ctx.epoch.peek()) item.epoch = ctx.epoch.peek();
+    if (root) item.root = root;
+    if (targets) item.targets = targets;
     const mayRepeat = options?.id && !options.parts; // The server rejects an app's ID if its request has changed.
     const last_seen_seq = makesMessage(item) && !mayRepeat && policy.lastSeen?.(laneOf(item)!);
     return last_seen_seq ? ({ ...item, request: { last_seen_seq, ...request } } as OutboxItem) : item;
@@ -93,6 +107,11 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
     const written = storage.write([[`outbox:${next.id}`, next]]).catch(ctx.onError);
     update(next);
     return written;
+  }
+
+  /** adoptEpoch gives the items without an epoch the one in which they were queued. */
+  function adoptEpoch(epoch: string) {
+    for (const item of items.peek()) if (!item.epoch) void replace({ ...item, epoch });
   }
 
   function update(next: OutboxItem) {
@@ -179,7 +198,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
   async function drain(lane: unknown) {
     if (activeLanes.has(lane)) return;
     activeLanes.add(lane);
-    for (let failures = 0; connected.value; ) {
+    for (let failures = 0; connected.value && !policy.awaitsEpoch?.(); ) {
       let item = nextIn(lane);
       if (!item) break;
       try {
@@ -194,7 +213,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
         if (!items.value.includes(item)) continue; // Discarded during the await.
         if (ctx.serverNow() - item.sentAt! > retryWindow && !policy.retryExpired?.(item))
           throw await ctx.toError({ code: 'expired', reason: reasonExpired, detail: 'the request may have been sent' });
-        succeed(item, await call(item.method, { ...item.request, request_id: item.id } as never));
+        succeed(item, await send(item));
         failures = 0;
       } catch (thrown) {
         const error = thrown as KithError;
@@ -205,6 +224,17 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
       drainAll(); // Other lanes may have been waiting for this item.
     }
     activeLanes.delete(lane);
+  }
+
+  async function send(item: OutboxItem) {
+    const request = withEpoch(item.method, { ...item.request, request_id: item.id }, item.epoch) as never;
+    if (item.targets) await checkTargets(ctx, call, item);
+    try {
+      return await call(item.method, request);
+    } catch (error) {
+      await reopenThread(call, item, error as KithError);
+      return call(item.method, request);
+    }
   }
 
   function succeed(item: OutboxItem, reply: unknown) {
@@ -237,6 +267,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
     replace,
     remove,
     retry,
+    adoptEpoch,
     resume,
     resumeBlocked,
     markFailed,

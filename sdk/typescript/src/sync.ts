@@ -140,6 +140,15 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   /** The seq of the last event that was passed to the listeners, by conversation. */
   const reported = new Map<number, number>();
 
+  /** hasFetchedPage is true once a sync has answered on the current connection. */
+  let hasFetchedPage = false;
+  connected.subscribe(() => (hasFetchedPage = false));
+  const awaitsEpoch = () => !ctx.epoch.peek() && Boolean(token.peek()) && !hasFetchedPage;
+  outbox.policy.awaitsEpoch = awaitsEpoch;
+
+  /** The listeners that run when the server has invalidated the whole cache, as after a restore. */
+  const resetListeners = new Set<() => void>();
+
   /** positionOf returns the seq that a conversation's next event must follow. It is 0 for an unknown conversation. */
   function positionOf(conversation: number): number {
     const d = dialogs.value.get(conversation);
@@ -159,6 +168,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     });
     token.value = (cache.get('token') as string) ?? '';
     paging.value = Boolean(cache.get('paging'));
+    ctx.epoch.value = (cache.get('epoch') as string) ?? '';
+    autosave('epoch', () => ctx.epoch.value || undefined);
     autosave('token', () => token.value);
     autosave('paging', () => paging.value || undefined);
     autosave('dialogs', () =>
@@ -210,7 +221,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       catchingUp.value = true;
       void people.retryFailed();
       emit({ type: 'Connected' });
-      if (outbox.policy.sendBeforeSync && outbox.hasSendable()) void syncAfterOutbox();
+      if (outbox.policy.sendBeforeSync && outbox.hasSendable() && !awaitsEpoch()) void syncAfterOutbox();
       else syncAfter(0, synchronize);
       hooks.onMissedEvents?.();
     },
@@ -454,13 +465,18 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
           await prefetchLatest(d);
           hasPrefetched = true;
         }
+      const releasesOutbox = awaitsEpoch();
+      hasFetchedPage = true;
       batch(() => {
+        if (page.epoch) outbox.adoptEpoch(page.previous_epoch || page.epoch);
+        ctx.epoch.value = page.epoch ?? '';
         if (page.reset) reset();
         replacePeople(page.people);
         for (const d of page.dialogs ?? []) applySynced({ ...d, reset: d.reset || wasReset });
         paging.value = Boolean(page.more);
         token.value = page.token ?? '';
       });
+      if (releasesOutbox) outbox.resume();
       if (page.more) continue;
       // Pick up the changes made during a prefetch. A partial sync waits for its retry, which may repeat the reset.
       if (hasPrefetched && !page.partial) syncRequested = true;
@@ -500,6 +516,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     dialogs.value = new Map(secretChats());
     reported.clear();
     for (const id of store.logs.keys()) if (!encrypted.has(id)) store.clearLog(id);
+    for (const listen of resetListeners) listen();
   }
 
   function applySynced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
@@ -684,6 +701,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     hasSynced,
     headOf,
     onEvent,
+    resetListeners,
     scheduleSync,
     trackConversation,
     trackThread,

@@ -47,6 +47,11 @@ export function createThreads(core: Core) {
   const { policy } = core.outbox;
   const lastSeenInChat = policy.lastSeen;
   policy.lastSeen = (conversation) => seen.get(conversation) ?? lastSeenInChat?.(conversation);
+  policy.rootOf = (thread) => roots.get(thread);
+  sync.resetListeners.add(() => {
+    seen.clear();
+    pendingReads.value = new Map();
+  });
 
   function stateOf(chat: number): ChatThreads {
     if (!chats.has(chat))

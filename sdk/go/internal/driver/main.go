@@ -166,9 +166,9 @@ func (d *driver) perform(ctx context.Context, cmd command) error {
 	case "download":
 		return d.download(ctx, cmd)
 	case "edit":
-		return c.Edit(ctx, cmd.Chat, cmd.Seq, kith.Text(cmd.Text))
+		return edit(ctx, c, cmd.Chat, cmd.Seq, kith.Text(cmd.Text))
 	case "delete":
-		return c.Delete(ctx, cmd.Chat, cmd.Seq)
+		return revoke(ctx, c, cmd.Chat, cmd.Seq)
 	case "retry":
 		return c.Outbox().Retry(cmd.ID)
 	case "discard":
@@ -314,4 +314,22 @@ func (d *driver) corrupt(text string) error {
 		changes[key] = []byte("{corrupt")
 	}
 	return errors.Join(err, d.storage.Write(changes))
+}
+
+// edit queues the edit while the client is offline, because Client.Edit needs a connection.
+func edit(ctx context.Context, c *kith.Client, chat, seq uint64, content *api.Content) error {
+	if c.Status().Get() != kith.Connecting {
+		return c.Edit(ctx, chat, seq, content)
+	}
+	_, err := kith.Enqueue(c, api.MessagesEdit, &api.EditRequest{ConversationId: chat, Seq: seq, Content: content})
+	return err
+}
+
+// revoke is like edit, for a deletion.
+func revoke(ctx context.Context, c *kith.Client, chat, seq uint64) error {
+	if c.Status().Get() != kith.Connecting {
+		return c.Delete(ctx, chat, seq)
+	}
+	_, err := kith.Enqueue(c, api.MessagesRevoke, &api.RevokeRequest{ConversationId: chat, Seq: seq})
+	return err
 }

@@ -24,13 +24,13 @@ const reads: Handlers<Chat> = {
 
 const writes: Handlers<Chat> = {
   async 'Messages.Send'(ctx, chat, request) {
-    const { request_id, content, reply, auto_delete_seconds, silent, last_seen_seq } = request;
+    const { request_id, content, reply, auto_delete_seconds, silent, last_seen_seq, epoch } = request;
     const { forwarded } = request as { forwarded?: boolean }; // Only encrypted chats accept this field.
     const keys = await Promise.all(refsOf(content).map(async (ref) => [ref, await fileKey(ctx, ref)]));
     const reply_to = reply?.seq ? (await getRow(ctx, chat, reply.seq))?.id : undefined;
     const files = keys.length ? Object.fromEntries(keys) : undefined;
     const payload = { type: 'message', content, reply_to, forwarded, files };
-    return send(ctx, chat, request_id, payload, { quiet: false, auto_delete_seconds, silent, last_seen_seq });
+    return send(ctx, chat, request_id, payload, { quiet: false, auto_delete_seconds, silent, last_seen_seq, epoch });
   },
   async 'Messages.Edit'(ctx, chat, { request_id, seq, content }) {
     const { id, by } = await targetOf(ctx, chat, seq);

@@ -24,7 +24,9 @@ interface Sent {
   readers: Reader[];
 }
 
-export type SendOptions = Pick<SendRequest, 'auto_delete_seconds' | 'silent' | 'last_seen_seq'> & { quiet: boolean };
+export type SendOptions = Pick<SendRequest, 'auto_delete_seconds' | 'silent' | 'last_seen_seq' | 'epoch'> & {
+  quiet: boolean;
+};
 
 /** sendPayload sends a payload once, however often it is called with the same ID. */
 export async function sendPayload(

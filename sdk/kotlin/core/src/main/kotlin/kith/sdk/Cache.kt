@@ -14,6 +14,7 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
     /** Whether the current sync is known to have started from a complete cache. */
     private var incremental = false
 
+    @Volatile
     var position: StoredPosition = StoredPosition.getDefaultInstance()
         private set
     val chats: Collection<CachedChat> get() = byId.values
@@ -52,7 +53,7 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
             chat.peer = people[chat.dialog.peer] ?: chat.peer?.takeIf { it.userId == chat.dialog.peer }
             changed(chat)
         }
-        setPosition(page.token, page.more)
+        setPosition(page.token, page.more, page.epoch)
     }
 
     fun changed(chat: CachedChat) {
@@ -74,7 +75,7 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
 
     fun clear() {
         byId.keys.toList().forEach(::remove)
-        setPosition("", false)
+        setPosition("", false, "")
     }
 
     private fun remove(id: Long) {
@@ -87,8 +88,8 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
         onChange(id)
     }
 
-    private fun setPosition(token: String, partial: Boolean) {
-        position = StoredPosition.newBuilder().setSyncToken(token).setPartial(partial).setChats(byId.size).build()
+    private fun setPosition(token: String, partial: Boolean, epoch: String) {
+        position = StoredPosition.newBuilder().setSyncToken(token).setPartial(partial).setEpoch(epoch).setChats(byId.size).build()
         store.defer(Keys.POSITION) { position }
     }
 

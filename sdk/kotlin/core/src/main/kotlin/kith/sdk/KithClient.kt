@@ -127,6 +127,12 @@ class KithClient private constructor(
 
     val outbox = Outbox(this)
 
+    /**
+     * The server's epoch as of the last sync, or empty if it is unknown. The client adds it to each command. If your app keeps
+     * a seq for a long time, such as in a draft, keep the epoch with it and set it in the request.
+     */
+    val epoch: String get() = cache.position.epoch
+
     /** Returns the ID of the direct chat with a user, creating it if needed. An existing chat is also found offline. */
     suspend fun openDirect(userId: String): Long = perform {
         cache.chats.find { it.dialog.peer == userId && it.dialog.info.type == Conversation.Type.DIRECT && !it.dialog.info.encrypted && !it.isEmptyRequest }?.id
@@ -304,6 +310,7 @@ class KithClient private constructor(
     /** Is like [call], but does not connect in the background. */
     internal suspend fun <Req : MessageLite, Res : MessageLite> callWithRetries(method: Method<Req, Res>, request: Req): Res {
         val encoded = EncodedRequest(method, request)
+        val bytes = withEpoch(method.name, encoded.bytes, epoch)
         val overHttp = method.usesHttp
         val backoff = Backoff(options)
         var attemptsLeft = if (method.isQuery || method.requestIdField != 0) MAX_CALL_ATTEMPTS else 1
@@ -315,7 +322,7 @@ class KithClient private constructor(
             if (!overHttp) withTimeoutOrNull(CONNECT_WAIT) { connection.awaitConnected() } ?: throw offline()
             try {
                 if (!method.isQuery) guard.check(method.name, encoded.chatId)
-                reply = if (method.isOpen) http.post(method.name, encoded.bytes) else transmit(method.name, encoded.bytes, overHttp)
+                reply = if (method.isOpen) http.post(method.name, bytes) else transmit(method.name, bytes, overHttp)
             } catch (e: KithError) {
                 if ((e.code != KithError.OFFLINE && e.code != "unknown") || --attemptsLeft == 0) throw e
                 backoff.pause()

@@ -8,6 +8,7 @@ import kith.api.v1.CreatePollRequest
 import kith.api.v1.DeleteRequest
 import kith.api.v1.EditRequest
 import kith.api.v1.ForwardRequest
+import kith.api.v1.GetThreadRequest
 import kith.api.v1.MarkReadRequest
 import kith.api.v1.MessageSent
 import kith.api.v1.Method
@@ -105,14 +106,24 @@ class Outbox internal constructor(private val client: KithClient) {
             throw KithError(KithError.OUTBOX_FULL, "the outbox is full", params = mapOf("limit" to "$MAX_ITEMS"))
         }
         lastOrder = maxOf(lastOrder + 1, client.options.clock()) // Also after the items that the first token may restore.
+        val thread = client.threads[encoded.chatId]
         val command = StoredCommand.newBuilder().setId(encoded.id).setOrder(lastOrder).setChatId(encoded.chatId)
             .setMethod(method.name).setHttpOnly(method.isHttpOnly).setRequest(ByteString.copyFrom(encoded.bytes))
+            .setEpoch(client.epoch).setRootChat(thread?.chatId ?: 0).setRootSeq(thread?.root ?: 0)
             .setQueuedAt(client.options.clock()).also { if (upload != null) it.upload = upload }.build()
         client.store.write(obsolete.associate { Keys.OUTBOX + it to null } + (Keys.OUTBOX + command.id to command.toRecord()))
         entries.keys.removeAll(obsolete)
         put(command)
         client.lifecycle.flush()
         return command.id
+    }
+
+    /** Whether the items must wait for a sync, because their seqs come from a cache whose epoch is unknown. */
+    internal val awaitsEpoch get() = client.epoch.isEmpty() && client.cache.position.syncToken.isNotEmpty()
+
+    /** Gives the items without an epoch the one in which they were queued. */
+    internal fun adoptEpoch(queuedIn: String) {
+        for (id in entries.filterValues { it.command.epoch.isEmpty() }.keys) update(id) { epoch = queuedIn }
     }
 
     /** Loads the stored items, and moves unreadable ones out of the queue. */
@@ -247,7 +258,7 @@ class Outbox internal constructor(private val client: KithClient) {
     private suspend fun sendAll(chatId: Long) {
         val backoff = Backoff(client.options)
         while (true) {
-            client.status.first { it in CONNECTED }
+            client.status.first { it == Status.ONLINE || it in CONNECTED && !awaitsEpoch }
             val command = next(chatId) ?: break
             try {
                 if (command.firstSentAt == 0L) prepare(command)
@@ -294,7 +305,7 @@ class Outbox internal constructor(private val client: KithClient) {
         client.guard.check(command.method, command.chatId)
         if (command.id !in entries) return
         if (headOf(command.chatId) < command.head) update(command.id) { head = headOf(command.chatId) } // The server was restored.
-        val reply = client.transmit(command.method, command.request.toByteArray(), command.httpOnly)
+        val reply = transmit(command)
         if (command.method == REACT) applyReaction(ReactRequest.parseFrom(command.request))
         if (command.method == MARK_THREAD_READ) client.threads.invalidate(command.chatId)
         val sentSeq = if (command.method == SEND) Api.Messages.send().decode(reply).seq else 0
@@ -305,6 +316,24 @@ class Outbox internal constructor(private val client: KithClient) {
             delay(EVENT_WAIT)
             if (command.id in entries) client.sync.request()
         }
+    }
+
+    /** Sends a command's request. If a restore has lost the command's thread but not its root, it opens the thread again. */
+    private suspend fun transmit(command: StoredCommand): ByteArray {
+        val request = withEpoch(command.method, command.request.toByteArray(), command.epoch)
+        val error = try {
+            return client.transmit(command.method, request, command.httpOnly)
+        } catch (e: KithError) {
+            e
+        }
+        if (command.rootSeq == 0L || command.epoch.isEmpty() || error.reason != "conversation_not_found") throw error
+        val root = GetThreadRequest.newBuilder().setConversationId(command.rootChat).setSeq(command.rootSeq).setEpoch(command.epoch)
+        try {
+            client.connection.call(Api.Threads.open(), root.build())
+        } catch (e: KithError) {
+            throw if (e.retryable || e.reason == "message_lost") e else error
+        }
+        return client.transmit(command.method, request, command.httpOnly)
     }
 
     /** Whether an open timeline is about to load the message. A sync returns no messages of a new chat. */

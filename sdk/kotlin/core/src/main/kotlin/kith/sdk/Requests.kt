@@ -55,6 +55,15 @@ internal class EncodedRequest(method: Method<*, *>, request: MessageLite) {
     }
 }
 
+/** Adds the epoch in which a request's seqs were read. An epoch that the app has set follows it, and so takes precedence. */
+internal fun withEpoch(method: String, request: ByteArray, epoch: String): ByteArray {
+    val field = Api.epochField(method)
+    if (field == 0 || epoch.isEmpty()) return request
+    val prefix = ByteArray(CodedOutputStream.computeStringSize(field, epoch))
+    CodedOutputStream.newInstance(prefix).writeString(field, epoch)
+    return prefix + request
+}
+
 internal val Method<*, *>.usesHttp get() = isHttpOnly || isOpen || isAlways
 
 @Suppress("UNCHECKED_CAST")

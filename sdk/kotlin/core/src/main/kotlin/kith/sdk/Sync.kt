@@ -67,7 +67,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         client.setStatus(Status.SYNCING)
         job = client.scope.launch {
             launch { reportDeliveries() }
-            withTimeoutOrNull(OUTBOX_WAIT) { client.outbox.awaitReplies() }
+            if (!client.outbox.awaitsEpoch) withTimeoutOrNull(OUTBOX_WAIT) { client.outbox.awaitReplies() }
             run()
         }
         client.lifecycle.report()
@@ -180,6 +180,8 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
     private suspend fun fetchPage(): SyncResponse {
         val request = SyncRequest.newBuilder().setToken(cache.position.syncToken).setPeople(true).setEvents(EVENTS_PER_CHAT)
         val page = client.connection.call(Api.Dialogs.sync(), request.build())
+        if (page.epoch.isNotEmpty()) client.outbox.adoptEpoch(page.previousEpoch.ifEmpty { page.epoch })
+        if (page.reset) client.threads.forgetMarkers()
         cache.applySync(page, client.userId)
         return page
     }

@@ -38,6 +38,9 @@ internal class Threads(private val client: KithClient) {
 
     fun clear() = byId.values.forEach(OpenedThread::reset)
 
+    /** Forgets the read markers, whose seqs a restored server may reuse. */
+    fun forgetMarkers() = byId.values.forEach { it.lastMarker = 0 }
+
     fun watch(chatId: Long): Flow<List<ThreadItem>> = flow {
         val requests = Channel<Unit>(Channel.CONFLATED)
         lists[requests] = chatId
@@ -73,7 +76,7 @@ internal class Threads(private val client: KithClient) {
 }
 
 /** A thread's replies. They are kept only while a timeline is open, and its subscription delivers every change. */
-internal class OpenedThread(private val client: KithClient, private val id: Long, private val chatId: Long, private val root: Long) : Connection.Recovery {
+internal class OpenedThread(private val client: KithClient, private val id: Long, val chatId: Long, val root: Long) : Connection.Recovery {
     var log = MessageLog(id, 0)
         private set
 
@@ -85,7 +88,6 @@ internal class OpenedThread(private val client: KithClient, private val id: Long
 
     /** The last read marker that was queued. */
     var lastMarker = 0L
-        private set
 
     override fun prepare(request: SubscribeRequest.Builder) {
         early = ArrayList()
