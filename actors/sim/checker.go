@@ -85,7 +85,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 	}
 	for _, row := range out.Writes {
 		if row.End == nil {
-			c.w.countRow(row.Key)
+			c.w.checkKey(row.Key)
 		}
 	}
 	var read readPositions

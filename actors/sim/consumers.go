@@ -13,9 +13,9 @@ import (
 	"kith/actors/pb"
 )
 
-// backfillFeature declares a consumer that uses backfill. Some runs omit the consumer, so that it later
+// BackfillFeature declares a consumer that uses backfill. Some runs omit the consumer, so that it later
 // has to backfill from a store with many logs.
-var backfillFeature = entity.Feature{Name: "historian", Parts: []entity.Part{
+var BackfillFeature = entity.Feature{Name: "historian", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MemberJoined{}}, Backfill: true}),
 }}
 
@@ -38,7 +38,7 @@ func newFakeConsumer(w *world, name string) *fakeConsumer {
 func (w *world) startConsumers() map[string]host.Consumer {
 	all := map[string]host.Consumer{}
 	for _, f := range w.consumers {
-		if f.name != backfillFeature.Name || w.lastRun || w.rng.IntN(4) > 0 {
+		if f.name != BackfillFeature.Name || w.lastRun || w.rng.IntN(4) > 0 {
 			all[f.name] = f
 		}
 	}
@@ -96,7 +96,7 @@ func (f *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 // dead letters, and events deleted before a backfill could read them.
 func (f *fakeConsumer) checkComplete(ref entity.Ref, before uint64) {
 	for _, seq := range f.wanted[ref] {
-		if seq <= f.handled[ref] || seq >= before || f.name == backfillFeature.Name && !f.w.check.hasEvent(ref, seq) {
+		if seq <= f.handled[ref] || seq >= before || f.name == BackfillFeature.Name && !f.w.check.hasEvent(ref, seq) {
 			continue
 		}
 		view := f.w.db.Snapshot() // After a crash, the store may be one commit ahead of the model.

@@ -21,12 +21,18 @@ type Run struct {
 	// Tally, if set, counts the results of calls, by the name of the method.
 	Tally map[string]CallCounts
 
-	// Tables, if set, counts the rows that were written, by table.
-	Tables map[string]int
+	// Secret is the store's secret. The default is the zero Secret.
+	Secret entity.Secret
+
+	// Inspect, if set, receives the durable rows every inspectSteps actions, and before the final checks end.
+	Inspect func(rows entity.Reader)
 
 	// Trace, if set, is called for everything that happens.
 	Trace func(format string, args ...any)
 }
+
+// inspectSteps is short enough for Run.Inspect to see the rows that exist only while a task is pending.
+const inspectSteps = 100
 
 // CallCounts counts a method's successful and rejected calls, excluding retries.
 type CallCounts struct{ OK, Refused int }
@@ -60,14 +66,15 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	if run.Trace == nil {
 		run.Trace = func(string, ...any) {}
 	}
-	reg, err := entity.New(append(slices.Clone(features), backfillFeature)...)
+	reg, err := entity.New(append(slices.Clone(features), BackfillFeature)...)
 	if err != nil {
 		return nil, err
 	}
 	reg.Mutant = mutant.Activate(run.Mutant)
-	w := newWorld(run.Seed, reg, run.Mutant, run.Trace)
+	w := newWorld(run.Seed, reg.WithSecret(run.Secret), run.Mutant, run.Trace)
+	w.secret = run.Secret
+	w.inspect = run.Inspect
 	w.tally = run.Tally
-	w.tables = run.Tables
 	return &driver{w: w, features: features, methods: reg.Methods()}, nil
 }
 
@@ -96,6 +103,10 @@ func (d *driver) run(steps int) {
 // step performs one random action.
 func (d *driver) step() error {
 	w := d.w
+	d.steps++
+	if d.steps%inspectSteps == 0 {
+		w.showRows()
+	}
 	switch p := w.rng.IntN(1000); {
 	case p < 6:
 		w.trace("crash")
@@ -228,14 +239,27 @@ func (d *driver) finish() {
 
 // verify runs the store's own consistency check.
 func (d *driver) verify() {
+	d.w.showRows()
 	view := d.w.db.Snapshot()
 	_, err := d.w.reg.Verify(view, func(p entity.Problem) { d.w.fail("at the end: %s", p) }, nil)
 	scan := view.Scan(nil, nil, false, func(key, _ []byte) bool {
-		d.w.countRow(key)
+		d.w.checkKey(key)
 		return true
 	})
 	if err = errors.Join(err, scan, checkOrphanedRows(d.w.reg, view), view.Close()); err != nil {
 		d.w.fail("verify the store: %w", err)
+	}
+}
+
+// showRows calls Run.Inspect.
+func (w *world) showRows() {
+	if w.inspect == nil {
+		return
+	}
+	view := w.db.Snapshot()
+	w.inspect(view)
+	if err := view.Close(); err != nil {
+		w.fail("close the snapshot: %w", err)
 	}
 }
 

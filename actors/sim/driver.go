@@ -27,6 +27,7 @@ var (
 // their own conversation, but some are deliberately invalid.
 type driver struct {
 	w       *world
+	steps   int            // random actions so far
 	sent    []*entity.Call // recent commands with a request ID, for retries
 	nonce   int
 	methods []*entity.Method // all methods, sorted by name

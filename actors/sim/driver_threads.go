@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -23,7 +22,7 @@ func (d *driver) planThreadIn(t *conversationModel) {
 	}
 	chat := t.ref.ID
 	root := roots[d.w.rng.IntN(len(roots))]
-	thread := entity.Secret{}.ThreadNumber(t.ref.Tenant, chat, root)
+	thread := d.w.secret.ThreadNumber(t.ref.Tenant, chat, root)
 	users := d.shuffledUsers()
 	members := slices.DeleteFunc(slices.Clone(users), func(user string) bool { return !t.isMember(user) })
 	users = append(members, slices.DeleteFunc(users, t.isMember)...)

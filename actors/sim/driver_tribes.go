@@ -95,7 +95,7 @@ func (d *driver) planComments() {
 	t := d.conv
 	all := d.shuffledUsers()
 	id := t.ref.ID
-	thread := entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
+	thread := d.w.secret.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
 	const firstComment = 2 // The first event opens the thread.
 	d.plan(t.messages[post].by, "Comments.Open", &pb.OpenThreadRequest{ConversationId: id, Seq: post})
 	d.pause()
@@ -239,7 +239,7 @@ func (t *conversationModel) queries(post uint64) []proto.Message {
 	return []proto.Message{
 		&pb.GetPostRequest{ConversationId: id, Seq: post},
 		&pb.ListCommentsRequest{ConversationId: id, Seq: post},
-		&pb.HistoryRequest{ConversationId: entity.Secret{}.ThreadNumber(t.ref.Tenant, id, post)},
+		&pb.HistoryRequest{ConversationId: t.oracle.w.secret.ThreadNumber(t.ref.Tenant, id, post)},
 		&pb.ListPostsRequest{ConversationId: id},
 		&pb.HistoryRequest{ConversationId: id},
 	}

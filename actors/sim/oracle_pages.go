@@ -69,7 +69,7 @@ func (d *driver) planFollow() {
 	pair := d.shuffledUsers()[:2]
 	star, fan := pair[0], pair[1]
 	post := func() {
-		d.planFor(t, star, "Messages.Send", &pb.SendRequest{ConversationId: entity.Secret{}.PageNumber(t, star), Content: d.content()})
+		d.planFor(t, star, "Messages.Send", &pb.SendRequest{ConversationId: d.w.secret.PageNumber(t, star), Content: d.content()})
 	}
 	if d.oneIn(2) { // Race a block against a new follow.
 		d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
@@ -130,7 +130,7 @@ func (d *driver) comparePages() {
 // follows reports whether user follows other. If so, it checks that neither has blocked the other.
 func (d *driver) follows(tenant entity.Tenant, user, other string) bool {
 	o := d.w.check.oracle
-	if t := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, other))]; user == other || t == nil || !t.isMember(user) {
+	if t := o.conversations[entity.Conversation(tenant, o.w.secret.PageNumber(tenant, other))]; user == other || t == nil || !t.isMember(user) {
 		return false
 	}
 	if o.blocked[entity.User(tenant, user)][other] || o.blocked[entity.User(tenant, other)][user] {

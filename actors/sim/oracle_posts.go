@@ -272,7 +272,7 @@ func (t *conversationModel) isInAudience(user string, seq uint64) bool {
 	case o.protectsMinor(tenant, author, user):
 		return false
 	case kind == pb.Readers_FOLLOWERS:
-		page := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, author))]
+		page := o.conversations[entity.Conversation(tenant, o.w.secret.PageNumber(tenant, author))]
 		return page != nil && page.isMember(user)
 	case kind == pb.Readers_FRIENDS:
 		return o.friends[entity.User(tenant, author)][user]
@@ -354,7 +354,7 @@ func (t *conversationModel) firstThreadRoot(user string) uint64 {
 
 // thread returns the thread of a post, or nil.
 func (t *conversationModel) thread(seq uint64) *conversationModel {
-	return t.oracle.conversations[entity.Conversation(t.ref.Tenant, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, seq))]
+	return t.oracle.conversations[entity.Conversation(t.ref.Tenant, t.oracle.w.secret.ThreadNumber(t.ref.Tenant, t.ref.ID, seq))]
 }
 
 // checkPosts validates the result of a query about posts or comments. It returns a failure message or "".

@@ -45,8 +45,10 @@ type world struct {
 	cluster *Cluster // nil for a single server; if set, db and core belong to the latest leader
 	check   *checker // nil disables checks
 	tally   map[string]CallCounts
-	tables  map[string]int
-	failure error // the first failure; later failures are ignored
+
+	secret  entity.Secret       // see Run.Secret
+	inspect func(entity.Reader) // see Run.Inspect
+	failure error               // the first failure; later failures are ignored
 }
 
 // A mailbox holds the jobs of one activation.
@@ -114,7 +116,7 @@ func newWorld(seed uint64, reg *entity.Registry, active mutant.ID, trace func(st
 		disk: vfs.NewCrashableMem(), clocks: newClocks(),
 	}
 	w.check = newChecker(w)
-	w.consumers = []*fakeConsumer{newFakeConsumer(w, backfillFeature.Name), newFakeConsumer(w, "webhooks"), newFakeConsumer(w, "files")}
+	w.consumers = []*fakeConsumer{newFakeConsumer(w, BackfillFeature.Name), newFakeConsumer(w, "webhooks"), newFakeConsumer(w, "files")}
 	return w
 }
 
@@ -183,17 +185,14 @@ func (w *world) count(c *entity.Call, refused *entity.Error) {
 	w.tally[c.Method.Name] = t
 }
 
-// countRow counts a row and checks that its key belongs to a table.
-func (w *world) countRow(key []byte) {
+// checkKey checks that a row's key belongs to a table.
+func (w *world) checkKey(key []byte) {
 	table, err := w.reg.TableOf(key)
 	if err != nil {
 		w.fail("a row of the table %q has a wrong key: %w", table, err)
 	}
 	if entity.RefOfKey(key).IsAssistant() {
 		w.fail("the entity of an assistant has a row of the table %s", table)
-	}
-	if w.tables != nil {
-		w.tables[table]++
 	}
 }
 

@@ -80,7 +80,8 @@ func TestMutants(t *testing.T) {
 }
 
 // The simulation must write a row into every table, where it checks the declared key format, and
-// must call every public method successfully.
+// must call every public method successfully. A table counts only once kith verify and kith restore have accepted a
+// store with such a row.
 func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
@@ -95,9 +96,10 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	want := without(slices.Concat(reg.Tables(), publicMethods(reg)), exempt)
 	missing := want
 	covered := map[uint64][]string{}
+	restored := map[string]bool{}
 	run := func(seed uint64) {
 		if covered[seed] == nil {
-			covered[seed] = coverageOf(t, seed)
+			covered[seed] = coverageOf(t, seed, restored)
 			missing = without(missing, covered[seed])
 		}
 	}
@@ -119,8 +121,9 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	mutanttest.UpdateSeeds(t, "coverage", greedyCover(want, covered)...)
 }
 
-// coverageOf runs a simulation, and returns the tables that it wrote and the methods that succeeded.
-func coverageOf(t *testing.T, seed uint64) []string {
+// coverageOf runs a simulation, and returns the tables that had rows and the methods that succeeded. It restores each
+// state of the store that has a table which is not yet in restored.
+func coverageOf(t *testing.T, seed uint64, restored map[string]bool) []string {
 	// Random requests rarely name a readable message or an existing folder, so these methods need a sequence.
 	sequences := map[string][]string{
 		"reminders": {"Reminders.Set"},
@@ -131,11 +134,25 @@ func coverageOf(t *testing.T, seed uint64) []string {
 	for i, f := range all {
 		all[i].SimHints.Sequence = slices.Concat(f.SimHints.Sequence, sequences[f.Name])
 	}
-	run := sim.Run{Seed: seed, Steps: *steps, Tables: map[string]int{}, Tally: map[string]sim.CallCounts{}}
+	reg := newServer(t).Registry
+	tables := map[string]bool{}
+	run := sim.Run{Seed: seed, Steps: *steps, Secret: storeSecret, Tally: map[string]sim.CallCounts{}}
+	run.Inspect = func(rows entity.Reader) {
+		present := tablesIn(t, reg, rows)
+		maps.Copy(tables, present)
+		before := len(restored)
+		maps.Copy(restored, present)
+		if len(restored) > before && !t.Failed() {
+			verifyAndRestore(t, rows)
+		}
+	}
 	if err := sim.Crash(run, all...); err != nil {
 		t.Fatal(err)
 	}
-	names := slices.Collect(maps.Keys(run.Tables))
+	if t.Failed() {
+		t.Fatalf("seed %d wrote a store that cannot be restored", seed)
+	}
+	names := slices.Collect(maps.Keys(tables))
 	for method, n := range run.Tally {
 		if n.OK > 0 {
 			names = append(names, method)
