@@ -13,6 +13,7 @@ import (
 	"kith/internal/datadir"
 	"kith/internal/monitor"
 	"kith/internal/server/servertest"
+	"kith/storage/objects"
 	"kith/storage/objects/objectstest"
 )
 
@@ -50,6 +51,12 @@ func startInitialized(t *testing.T, c *InitCmd) *testServer {
 	return &testServer{s}
 }
 
+// bucketSettings returns the settings that point a section, such as "backup", to a bucket.
+func bucketSettings(section string, c objects.S3Config) []string {
+	key := section + ".s3."
+	return []string{key + "url=" + c.URL, key + "bucket=" + c.Bucket, key + "access_key=" + c.AccessKey, key + "secret_key_file=" + c.SecretKeyFile}
+}
+
 func TestInit_DoctorFailsUnlessBackupsAreChosen(t *testing.T) {
 	t.Parallel()
 	dir := otherDisk(t)
@@ -58,7 +65,7 @@ func TestInit_DoctorFailsUnlessBackupsAreChosen(t *testing.T) {
 		{"\n", "you did not choose where backups go", "failed backups Backups are on the same disk as the data"},
 		{"data-disk", "on the data disk. If that disk fails, all data is lost", "skipped backups Backups are on the same disk as the data. You accepted"},
 		{"none", "There are no backups", "skipped backups Backups are off"},
-		{dir, "Backups go to " + dir, "backups The"},
+		{dir, "Backups go to " + dir, "backups The "},
 	} {
 		c := newInitCmd(t.TempDir())
 		out, err := initWith(c, test.answer)
@@ -147,13 +154,8 @@ func TestDoctor_WarnsIfBucketKeepsDeletedData(t *testing.T) {
 	s3 := objectstest.NewServer(t)
 	s3.EnableVersioning()
 	c := s3.Denying("versionId")
-	var settings []string
-	for _, section := range []string{"files", "backup"} {
-		for _, setting := range []string{"url=" + c.URL, "bucket=" + c.Bucket, "prefix=" + section, "access_key=" + c.AccessKey, "secret_key_file=" + c.SecretKeyFile} {
-			settings = append(settings, section+".s3."+setting)
-		}
-	}
-	s := startServer(t, t.TempDir(), settings...)
+	prefixes := []string{"files.s3.prefix=files", "backup.s3.prefix=backups"}
+	s := startServer(t, t.TempDir(), slices.Concat(bucketSettings("files", c), bucketSettings("backup", c), prefixes)...)
 	wantFindings(t, s, "files", "warning files The bucket kith keeps deleted data", "lifecycle rule")
 	wantFindings(t, s, "backups", "warning backups The bucket kith keeps deleted data")
 }

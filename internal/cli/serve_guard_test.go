@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -70,6 +71,35 @@ func TestServe_RefusesEmptyDirectoryAfterHavingData(t *testing.T) {
 	must(t, serveOnce(t, config, abandon))
 	must(t, os.RemoveAll(c.DataDir))
 	servertest.WantError(t, "the setting was left in place", serveOnce(t, config, abandon), "has had data")
+}
+
+func TestInit_NextStepsRestoreOnNewMachine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
+	dir := otherDisk(t)
+	lost := newInitCmd(t.TempDir())
+	_, err := initWith(lost, dir)
+	must(t, err)
+	s := startInitialized(t, lost)
+	servertest.Eventually(t, "the first backup has finished", func() bool {
+		var out strings.Builder
+		err := (&DoctorCmd{AdminFlags: s.adminFlags(), Checks: []string{"backups"}}).Execute(&out)
+		return err == nil && strings.HasPrefix(out.String(), "ok")
+	})
+	id := s.StoreID()
+	s.Close(t)
+
+	c := newInitCmd(t.TempDir())
+	_, err = initWith(c, dir)
+	must(t, err)
+	servertest.WantError(t, "kith serve", serveOnce(t, "--config="+c.File), dir+" has backups")
+	must(t, (&RestoreCmd{StoreFlags: StoreFlags{File: c.File}, UnlockFlags: withKeys(lost.KeyFile())}).Execute(io.Discard, io.Discard))
+	must(t, serveOnce(t, "--config="+c.File))
+	if got := string(servertest.ReadFile(t, storeIDFile(c.File))); got != id+"\n" {
+		t.Errorf("the new machine serves the store %q, want %q", got, id)
+	}
 }
 
 func TestServe_RefusesEmptyDirectoryIfBackupsExist(t *testing.T) {

@@ -21,7 +21,7 @@ func (n *Node) backupRisk() (risk *monitor.Notice, accepted bool) {
 	const fix = "If that disk fails, all data is lost. Set backup.s3, or set backup.dir to another disk. To accept the risk, set backup.accept = "
 	c := n.Config.Backup
 	switch {
-	case !c.HasDestination() && c.Schedule == "" && (c.Accept == backup.AcceptNone || n.lastBackup().IsZero()):
+	case !n.wantsBackups():
 		return &monitor.Notice{What: "Backups are off, so the data is on only one disk", Why: fix + `"none".`, Page: "backups"}, c.Accept == backup.AcceptNone
 	case !c.S3.Set() && datadir.OnSameDisk(n.BackupDir, n.Config.DataDir):
 		return &monitor.Notice{What: "Backups are on the same disk as the data", Why: fix + `"data-disk".`, Page: "backups"}, c.Accept != ""
@@ -52,9 +52,12 @@ func (d diagnosis) checkBackups() findings {
 	switch notices, last := d.backupNotices(), d.lastBackup(); {
 	case len(notices) > 0:
 		return append(all, findingsOf(doctor.Warning, notices)...)
+	case !d.newestSafeCommit().IsZero():
+		age := humanize.RelTime(d.newestSafeCommit(), d.Host.Now(), "ago", "ahead")
+		return append(all, doctor.OK.Findingf("The newest commit in %s is from %s.", d.backups.Destination(), age))
 	case !last.IsZero():
 		return append(all, doctor.OK.Findingf("The last backup is from %s.", humanize.RelTime(last, d.Host.Now(), "ago", "ahead")))
-	case d.Config.Backup.HasDestination() || d.Config.Backup.Schedule != "":
+	case d.wantsBackups():
 		return append(all, doctor.Warning.Findingf("The first backup has not finished.").WithFix("Wait a minute, or run kith backup."))
 	}
 	return all
