@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"kith/actors/host"
 	"kith/internal/config"
 	"kith/internal/datadir"
 	"kith/internal/monitor"
@@ -158,4 +160,17 @@ func TestDoctor_WarnsIfBucketKeepsDeletedData(t *testing.T) {
 	s := startServer(t, t.TempDir(), slices.Concat(bucketSettings("files", c), bucketSettings("backup", c), prefixes)...)
 	wantFindings(t, s, "files", "warning files The bucket kith keeps deleted data", "lifecycle rule")
 	wantFindings(t, s, "backups", "warning backups The bucket kith keeps deleted data")
+}
+
+func TestDoctor_ExpectsNoBackupIfNoneIsAccepted(t *testing.T) {
+	t.Parallel()
+	for accept, want := range map[string]bool{"": true, "none": false} {
+		cfg := servertest.Config(t, t.TempDir(), "backup.accept="+accept)
+		cfg.Clock = pastClock{host.SystemClock(), time.Now().Add(30 * 24 * time.Hour)}
+		s, err := servertest.Start(t, cfg)
+		must(t, err)
+		if got := slices.ContainsFunc(s.Notices(), func(n monitor.Notice) bool { return n.What == "There is no backup" }); got != want {
+			t.Errorf("accept = %q: a backup is overdue = %t, want %t", accept, got, want)
+		}
+	}
 }

@@ -114,7 +114,12 @@ func (n *Node) isBackupDue() bool {
 }
 
 // backupOverdue returns how long ago the next backup became due, or 0 if it is not due yet.
-func (n *Node) backupOverdue() time.Duration { return max(0, n.Host.Now().Sub(n.nextBackup())) }
+func (n *Node) backupOverdue() time.Duration {
+	if n.Config.Backup.Accept == backup.AcceptNone && !n.wantsBackups() {
+		return 0
+	}
+	return max(0, n.Host.Now().Sub(n.nextBackup()))
+}
 
 // nextBackup returns when the next backup is due, which may be in the past.
 func (n *Node) nextBackup() time.Time {
