@@ -119,3 +119,12 @@ struct EncodedRequest {
         }
     }
 }
+
+/// Adds the epoch in which a request's seqs were read, unless it has one or its method accepts none.
+func withEpoch(_ epoch: String?, method: String, _ json: Data) throws -> Data {
+    guard let epoch, API.traits(ofMethod: method)?.contains(.epoch) == true else { return json }
+    var fields = try JSON.decode([String: JSONValue].self, from: json)
+    guard fields["epoch"] == nil else { return json }
+    fields["epoch"] = .string(epoch)
+    return try JSON.encode(fields)
+}

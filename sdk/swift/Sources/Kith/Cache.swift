@@ -8,6 +8,9 @@ final class Cache {
         /// The number of stored chats, which reveals a missing one.
         var chatCount = 0
         var schemaVersion = API.schemaVersion
+        var epoch: String?
+        /// The token of a dropped cache that had no epoch. The server can tell from it in which epoch the outbox was queued.
+        var droppedToken: String?
     }
 
     /// Limits each chat's messages in storage, and in memory while its timeline is closed.
@@ -48,6 +51,10 @@ final class Cache {
             for key in records.keys {
                 client.store.writeLater(key) { nil }
             }
+            if let stored, hasOwner, stored.epoch == nil, !stored.syncToken.isEmpty || stored.droppedToken != nil {
+                position.droppedToken = stored.droppedToken ?? stored.syncToken
+                savePosition()
+            }
             if !isOutdated { client.options.onError(KithError(.storage, "the cache was corrupt, and will be rebuilt")) }
             return
         }
@@ -77,7 +84,7 @@ final class Cache {
             chat.peer = people[chat.dialog.peer.exact] ?? chat.peer
             changed(chat)
         }
-        setPosition(token: page.token, isPartial: page.more)
+        setPosition(token: page.token, isPartial: page.more, epoch: page.epoch.isEmpty ? nil : page.epoch)
     }
 
     func changed(_ chat: CachedChat) {
@@ -104,7 +111,7 @@ final class Cache {
         for id in byId.keys {
             remove(id)
         }
-        setPosition(token: "", isPartial: false)
+        setPosition(token: "", isPartial: false, epoch: nil)
     }
 
     private func remove(_ id: UInt64) {
@@ -118,8 +125,8 @@ final class Cache {
         client.changed(id)
     }
 
-    private func setPosition(token: String, isPartial: Bool) {
-        position = Position(syncToken: token, isPartial: isPartial, chatCount: byId.count)
+    private func setPosition(token: String, isPartial: Bool, epoch: String?) {
+        position = Position(syncToken: token, isPartial: isPartial, chatCount: byId.count, epoch: epoch)
         savePosition()
     }
 

@@ -11,6 +11,10 @@ struct StoredCommand: Codable {
     var request: String
     let queuedAt: Int64
     var upload: StoredUpload?
+    /// The server's epoch at `queuedAt`, or nil if it is not known yet.
+    var epoch: String?
+    /// For a command in a thread, the thread's root.
+    var root: API.GetThreadRequest?
     var firstSentAt: Int64?
     /// The chat's last known seq when the command was first sent.
     var head: UInt64 = 0
@@ -75,6 +79,12 @@ final class CommandQueue {
     /// The messages that the server has accepted. They stay until the cache has them, so that they never flicker.
     var acknowledged: [StoredCommand] { entries.filter { $0.command.seq != nil }.map(\.command) }
 
+    /// Whether the items must wait for a sync, because their seqs come from a cache whose epoch is unknown.
+    var awaitsEpoch: Bool {
+        let position = client.cache.position
+        return position.epoch == nil && (!position.syncToken.isEmpty || position.droppedToken != nil) && client.status.value != .online
+    }
+
     init(_ client: KithClient) {
         self.client = client
     }
@@ -93,9 +103,10 @@ final class CommandQueue {
         }
         let now = client.options.now
         lastOrder = max(lastOrder + 1, now)  // Also after the items that the first token may restore.
+        let root = client.threads[encoded.chatId].map { API.GetThreadRequest(conversationId: $0.chatId, seq: $0.root) }
         let command = StoredCommand(
             id: encoded.id, order: lastOrder, chatId: encoded.chatId, method: method.name, httpOnly: method.traits.contains(.httpOnly),
-            request: encoded.json.utf8String, queuedAt: now, upload: upload)
+            request: encoded.json.utf8String, queuedAt: now, upload: upload, epoch: client.epoch, root: root)
         let obsolete = ids(replacedBy: command)
         guard items.count - obsolete.count < Outbox.maxItems else {
             throw KithError(.outboxFull, "the outbox is full", params: ["limit": String(Outbox.maxItems)])
@@ -124,6 +135,13 @@ final class CommandQueue {
         if command.upload != nil && next(in: command.chatId)?.id == id { senders[command.chatId]?.cancel() }
         entries.removeAll { $0.command.id == id }
         changed(command.chatId)
+    }
+
+    /// Gives the items without an epoch the one in which they were queued.
+    func adoptEpoch(of page: API.SyncResponse) {
+        for entry in entries where entry.command.epoch == nil && !page.epoch.isEmpty {
+            update(entry.command.id) { $0.epoch = page.previousEpoch.isEmpty ? page.epoch : page.previousEpoch }
+        }
     }
 
     /// Loads the stored items, and moves unreadable ones out of the queue.
@@ -243,7 +261,7 @@ final class CommandQueue {
     private func sendAll(in chatId: UInt64) async throws {
         let backoff = Backoff(client.options)
         while true {
-            try await client.changes.wait { client.status.value.isConnected || next(in: chatId) == nil }
+            try await client.changes.wait { (client.status.value.isConnected && !awaitsEpoch) || next(in: chatId) == nil }
             guard let command = next(in: chatId) else { break }
             do {
                 if command.firstSentAt == nil { try await prepare(command) }
@@ -302,7 +320,7 @@ final class CommandQueue {
         if head(of: command.chatId) < command.head {  // The server was restored.
             update(id) { $0.head = head(of: command.chatId) }
         }
-        let reply: JSONValue = try await client.transmit(command.method, Data(command.request.utf8), overHTTP: command.httpOnly)
+        let reply = try await transmit(command)
         if let reaction = command.request(of: API.Reactions.react) {
             client.log(of: command.chatId)?.setOwnReactions(reaction.emoji, seq: reaction.seq, userId: client.userId)
             client.logChanged(command.chatId)
@@ -316,6 +334,23 @@ final class CommandQueue {
         client.scope.launch { [self] in
             try await delay(Self.eventWait)
             if entry(id) != nil { client.sync.request() }
+        }
+    }
+
+    /// Sends a command's request. If a restore has lost the command's thread but not its root, it opens the thread again.
+    private func transmit(_ command: StoredCommand) async throws -> JSONValue {
+        let json = try withEpoch(command.epoch, method: command.method, Data(command.request.utf8))
+        do {
+            return try await client.transmit(command.method, json, overHTTP: command.httpOnly)
+        } catch let error as KithError where error.reason == "conversation_not_found" {
+            guard var root = command.root, let epoch = command.epoch else { throw error }
+            root.epoch = epoch
+            do {
+                _ = try await client.connection.call(API.Threads.open, root)
+            } catch let failure as KithError {
+                throw failure.retryable || failure.reason == "message_lost" ? failure : error
+            }
+            return try await client.transmit(command.method, json, overHTTP: command.httpOnly)
         }
     }
 

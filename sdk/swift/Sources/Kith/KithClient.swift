@@ -243,9 +243,14 @@ public final class KithClient {
         try await call(APIMethod(method), request)
     }
 
+    /// The server's epoch as of the last sync, or nil if it is unknown. The client adds it to each command. If your app
+    /// keeps a seq for a long time, such as in a draft, keep the epoch with it and set it in the request.
+    public var epoch: String? { cache.position.epoch }
+
     /// Is like `call`, but does not connect in the background.
     func callWithRetries<Request, Response>(_ method: APIMethod<Request, Response>, _ request: Request) async throws -> Response {
         let encoded = try EncodedRequest(method, request)
+        let json = try withEpoch(epoch, method: method.name, encoded.json)
         let traits = method.traits
         let backoff = Backoff(options)
         var attemptsLeft = traits.isDisjoint(with: [.query, .requestId]) ? 1 : Self.maxCallAttempts
@@ -260,7 +265,7 @@ public final class KithClient {
                 if traits.contains(.noToken) { return try await http.post(method.name, encoded.json) }
                 if status.value == .signedOut { throw KithError.signedOut }
                 if !traits.contains(.query) { try await plaintextGuard.check(method.name, chatId: encoded.chatId) }
-                return try await transmit(method.name, encoded.json, overHTTP: traits.usesHTTP)
+                return try await transmit(method.name, json, overHTTP: traits.usesHTTP)
             } catch let error as KithError where [.offline, .unknown].contains(error.code) && attemptsLeft > 1 {
                 attemptsLeft -= 1
                 try await backoff.pause()

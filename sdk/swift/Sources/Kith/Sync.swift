@@ -127,7 +127,7 @@ final class Sync {
     private func run() async throws {
         let backoff = Backoff(client.options)
         let catchUp = Backoff(client.options)
-        try await client.commands.waitForReplies(timeout: Self.outboxWait)
+        if !client.commands.awaitsEpoch { try await client.commands.waitForReplies(timeout: Self.outboxWait) }
         while true {
             do {
                 try await sync()
@@ -154,6 +154,9 @@ final class Sync {
     }
 
     private func sync() async throws {
+        if let token = cache.position.droppedToken {
+            client.commands.adoptEpoch(of: try await client.connection.call(API.Dialogs.sync, API.SyncRequest(token: token, limit: 1)))
+        }
         while cache.position.isPartial {  // An unfinished sync covers only the changes before its first page.
             _ = try await fetchPage()
         }
@@ -179,6 +182,8 @@ final class Sync {
     private func fetchPage() async throws -> API.SyncResponse {
         let request = API.SyncRequest(token: cache.position.syncToken, events: Self.eventsPerChat, people: true)
         let page = try await client.connection.call(API.Dialogs.sync, request)
+        client.commands.adoptEpoch(of: page)
+        if page.reset { client.threads.forgetMarkers() }
         cache.applySync(page)
         return page
     }

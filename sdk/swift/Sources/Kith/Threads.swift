@@ -36,6 +36,13 @@ final class Threads {
         }
     }
 
+    /// Forgets the read markers, whose seqs a restored server may reuse.
+    func forgetMarkers() {
+        for thread in byId.values {
+            thread.lastMarker = 0
+        }
+    }
+
     /// Passes a chat's threads to `onList` whenever they may have changed, until the task is canceled.
     func watch(chatId: UInt64, onList: ([API.ThreadItem]) -> Void) async throws {
         let refresh = Trigger()
@@ -68,8 +75,8 @@ final class Threads {
 final class OpenedThread: Recovery {
     private unowned let client: KithClient
     private let id: UInt64
-    private let chatId: UInt64
-    private let root: UInt64
+    let chatId: UInt64
+    let root: UInt64
     private(set) var log: MessageLog
 
     /// The epoch of the subscription that `log` follows.
@@ -77,7 +84,7 @@ final class OpenedThread: Recovery {
 
     /// The events that have overtaken the subscribe reply, or nil if no reply is expected.
     private var earlyEvents: [API.Event]?
-    private(set) var lastMarker: UInt64 = 0
+    var lastMarker: UInt64 = 0
 
     init(_ client: KithClient, id: UInt64, chatId: UInt64, root: UInt64) {
         self.client = client
