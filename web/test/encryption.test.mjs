@@ -334,6 +334,29 @@ browserTest('encryption: chats continue after a restore, and after the only devi
   await until('identity_changed', () => blockOf(ann, talk));
 });
 
+browserTest('encryption: a queued reply does not quote a message that has reused its seq', async (fixture, t) => {
+  const backups = await mkdtemp(join(tmpdir(), 'kith-backups-'));
+  t.after(() => rm(backups, { recursive: true, force: true }));
+  const { ann, bob, talk } = await twoUsers(fixture, `backup.dir=${backups}`);
+  for (const user of [ann, bob]) await opens(user, talk);
+  await ann.writes('kept');
+  await has(bob, talk, 'kept');
+  fixture.server.runCommand('backup', 'early');
+  await ann.writes('lost');
+  await bob.sees('lost');
+  await bob.goesOffline();
+  await bob.answers('lost', 'agreed');
+
+  ann.link.wasDown = true;
+  await fixture.server.restoreBackup(join(backups, 'early'));
+  await has(ann, talk, 'kept');
+  await ann.writes('unrelated');
+  await has(ann, talk, 'kept', 'unrelated');
+  bob.link.restore();
+  await ann.sees('agreed');
+  assert.deepEqual(await ann.reads(/unrelated|agreed/g), ['unrelated', 'agreed']);
+});
+
 /** unsignedDevice returns a new device's keys for Keys.Publish. They lack only the user's signature. */
 async function unsignedDevice({ master_key }) {
   const sdk = await import('@matrix-org/matrix-sdk-crypto-wasm');

@@ -26,6 +26,7 @@ import './ads.test.mjs';
 import './console.test.mjs';
 import './files.test.mjs';
 import './encryption.test.mjs';
+import './restore-commands.test.mjs';
 import './restore.test.mjs';
 import './sdk-encryption.test.mjs';
 import './encryption-screens.test.mjs';

@@ -4,7 +4,7 @@ import { batch, signal, untracked } from '@preact/signals-core';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
 import type { Context } from './context.ts';
 import type { Problem } from './errors.ts';
-import { withEpoch } from './epoch.ts';
+import { withEpoch, withoutLocalTargets } from './epoch.ts';
 import type { Method, Reply, Request } from './methods.ts';
 import { platform } from './platform.ts';
 import { createStallDetector, observeSockets, stallTimeout } from './socket.ts';
@@ -291,7 +291,7 @@ export function createConnection(ctx: Context) {
 
   /** callServer is like call, but bypasses the route hook. Only encryption may use it. */
   async function callServer<M extends Method>(method: M, given: Request<M>): Promise<Reply<M>> {
-    const request = withEpoch(method, given, ctx.epoch.peek());
+    const request = withEpoch(method, withoutLocalTargets(given), ctx.epoch.peek());
     const overHttp = ctx.callHttp?.(method, request);
     if (overHttp) return overHttp as Promise<Reply<M>>;
     const json = JSON.stringify(request);

@@ -5,3 +5,10 @@ import { epochMethods } from './tables.gen.ts';
 export function withEpoch<R extends object>(method: Method, request: R, epoch: string | undefined): R {
   return epoch && epochMethods.has(method) && !(request as { epoch?: string }).epoch ? { ...request, epoch } : request;
 }
+
+/** withoutLocalTargets removes the field that only the encryption engine reads. See `targets` in OutboxItem. */
+export function withoutLocalTargets<R extends object>(request: R): R {
+  if (!('local_targets' in request)) return request;
+  const { local_targets: _, ...rest } = request;
+  return rest as R;
+}

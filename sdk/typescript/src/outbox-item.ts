@@ -13,7 +13,7 @@ export interface OutboxItem<M extends Method = Method> {
   afterSeq?: number;
   /** The server's epoch when it was queued. After a restore, it keeps the seqs from being taken for newer messages. */
   epoch?: string;
-  /** In an encrypted chat, the messages that it names. */
+  /** In an encrypted chat, the messages that it names. The engine checks them, because the server never sees the seqs. */
   targets?: { seq: number; at?: number }[];
   /** In a thread, the thread's root. */
   root?: { chat: number; seq: number };

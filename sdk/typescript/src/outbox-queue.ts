@@ -17,7 +17,7 @@ import {
   type EnqueueOptions,
   type OutboxItem,
 } from './outbox-item.ts';
-import { checkTargets, reopenThread } from './outbox-restore.ts';
+import { reopenThread } from './outbox-restore.ts';
 import { retryDelay } from './timers.ts';
 import { randomId } from './token.ts';
 
@@ -227,8 +227,8 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
   }
 
   async function send(item: OutboxItem) {
-    const request = withEpoch(item.method, { ...item.request, request_id: item.id }, item.epoch) as never;
-    if (item.targets) await checkTargets(ctx, call, item);
+    const fields = { ...item.request, request_id: item.id, ...(item.targets && { local_targets: item.targets }) };
+    const request = withEpoch(item.method, fields, item.epoch) as never;
     try {
       return await call(item.method, request);
     } catch (error) {

@@ -2,9 +2,8 @@
 // checks each item's epoch. This module covers the two cases that need the device.
 
 import type { Connection } from './connection.ts';
-import type { Context } from './context.ts';
 import type { KithError } from './errors.ts';
-import { find, fromPage, type Log } from './log.ts';
+import { find, type Log } from './log.ts';
 import { reasonLost, type OutboxItem } from './outbox-item.ts';
 
 /** seqsOf returns the messages that the encryption engine would look up for an item. */
@@ -18,16 +17,6 @@ export function targetsOf(item: OutboxItem, logs: (Log | undefined)[]): OutboxIt
   if (!/^(Messages\.(Send|Edit|Delete)|Reactions\.React)$/.test(item.method)) return undefined;
   const found = seqsOf(item).flatMap((seq) => logs.map((log) => log && find(log, seq)).find(Boolean) ?? []);
   return found.length ? found.map(({ seq, at }) => ({ seq, at })) : undefined;
-}
-
-/** checkTargets rejects an item of an encrypted chat if another message has taken a seq. The server never sees these seqs. */
-export async function checkTargets(ctx: Context, call: Connection['call'], item: OutboxItem) {
-  const { conversation_id = 0 } = item.request;
-  for (const { seq, at } of item.targets?.filter(({ seq }) => seqsOf(item).includes(seq)) ?? []) {
-    const now = find(fromPage(await call('Messages.History', { conversation_id, before: seq + 1, limit: 1 })), seq);
-    if (now && now.at !== at)
-      throw await ctx.toError({ code: 'not_found', reason: reasonLost, detail: 'the message was lost' });
-  }
 }
 
 /**

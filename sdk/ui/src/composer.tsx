@@ -1,6 +1,6 @@
 import { textOf, type KithError, type Message } from '@kith/sdk';
 import type { Content, Media } from '@kith/sdk/types';
-import { useEffect, useRef, useState } from 'react';
+import { useEffect, useMemo, useRef, useState } from 'react';
 import { Linking, Platform, StyleSheet, TextInput, View, type TextInputKeyPressEvent } from 'react-native';
 import { useSettings } from './context.js';
 import { IconButton, Label, Notice, sheetClosed, styles as common, touchSize } from './controls.js';
@@ -44,6 +44,8 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
   const isSending = useRef(false);
   const field = useRef<TextInput>(null);
   const isEditing = target?.type === 'edit';
+  // The server may be restored while the user types, and the target's seq may then belong to another message.
+  const epoch = useMemo(() => (target && client.epoch) || undefined, [client, target]);
   const text = isEditing ? (edit?.of === target ? edit.text : target.message.text) : draft;
 
   useEffect(() => {
@@ -76,7 +78,7 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
       await client.send(chatId, text.trim());
       await client.outbox.discard(id);
     } else if (text.trim() !== textOf(content).text) {
-      await client.edit(chatId, seq, text.trim());
+      await client.edit(chatId, seq, text.trim(), { epoch });
     }
   }
 
@@ -84,7 +86,7 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
   async function sendDraft() {
     setDraft('');
     try {
-      await client.send(chatId, text.trim(), target && { reply: { seq: target.message.seq } });
+      await client.send(chatId, text.trim(), target && { reply: { seq: target.message.seq }, epoch });
     } catch (failure) {
       setDraft(text);
       throw failure;

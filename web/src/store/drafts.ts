@@ -8,6 +8,7 @@ import { perConversation } from './per-conversation.ts';
 import { pending, enqueue } from './outbox.ts';
 import { load, save } from './persist.ts';
 import { updateDialog, dialog } from './state.ts';
+import { resetListeners } from './sync.ts';
 import { threads } from './threads.ts';
 
 /**
@@ -97,6 +98,14 @@ export function saveDraft(conversation: number) {
     () => {},
   );
 }
+
+// After a restore, a quoted seq may belong to another message. The server checks the drafts that it has.
+resetListeners.add(() => {
+  for (const [conversation, draft] of begun.all())
+    if (draft.value?.reply_seq) setDraft(conversation, { reply_seq: undefined });
+  for (const draft of threadDrafts.value.values())
+    if (draft.reply_seq) saveThreadDraft({ ...draft, ...begun(draft.thread).value, reply_seq: undefined });
+});
 
 // Save drafts when the page is hidden, because the browser may then kill it without notice.
 for (const event of ['visibilitychange', 'pagehide']) {

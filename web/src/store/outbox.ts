@@ -2,7 +2,15 @@
 // sees when a command fails.
 
 import { textOf, type KithError, type Method, type Reply, type Request } from '@kith/sdk';
-import { laneOf, makesMessage, mayBeSent, uploading, type EnqueueOptions, type OutboxItem } from '@kith/sdk/core';
+import {
+  laneOf,
+  makesMessage,
+  mayBeSent,
+  reasonLost,
+  uploading,
+  type EnqueueOptions,
+  type OutboxItem,
+} from '@kith/sdk/core';
 import { signal } from '@preact/signals';
 import { core } from '../api/core.ts';
 import { perConversation } from './per-conversation.ts';
@@ -192,6 +200,15 @@ policy.onFailure = (item, error) => {
     // No composer is waiting to restore the text, so keep it as a failed message.
     const { at: _, ...request } = (item as OutboxItem<'Timers.Schedule'>).request;
     return replace({ ...item, method: 'Messages.Send', request });
+  }
+  if (item.method === 'Messages.Edit' && error.reason === reasonLost && !waiters.has(item.id)) {
+    // The user can send the edited text as a new message.
+    const { conversation_id, content } = (item as OutboxItem<'Messages.Edit'>).request;
+    return replace({
+      ...item,
+      method: 'Messages.Send',
+      request: { conversation_id, content: { text: textOf(content) } },
+    });
   }
   void remove(item.id);
   if (mayBeSent(item)) warn(item);

@@ -16,10 +16,10 @@ import { upgradeDialog } from './upgrade.ts';
 export { pageSize, type DetachedLog, type SyncEvent } from '@kith/sdk/core';
 export const { catchingUp, hasSynced, invalidate, onEvent, scheduleSync, trackConversation, watchConversation } =
   core.sync;
-export const { hasUnavailableChats, trackThread } = core.sync;
+export const { hasUnavailableChats, resetListeners, trackThread } = core.sync;
 export const { dropConversation } = core.store;
 export const { fetchProfiles } = core.people;
-export const { reactions } = core;
+export const { epoch, reactions } = core;
 
 core.outbox.policy.onSuccess = (item, reply) => {
   showSent(item, reply);

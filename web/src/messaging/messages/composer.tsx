@@ -13,7 +13,7 @@ import { enqueue } from '../../store/outbox.ts';
 import { dialog, log, me } from '../../store/state.ts';
 import { throttled } from '../../api/throttle.ts';
 import { fetchMessage } from '../../store/queries.ts';
-import { onEvent } from '../../store/sync.ts';
+import { epoch, onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
 import { useFileDrop, useRestoredFiles } from '../../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
@@ -50,6 +50,7 @@ import { isThread } from '../../store/threads.ts';
 interface ComposerState extends RichText {
   answers?: Message;
   edits?: Message;
+  epoch?: string; // The server's epoch when the edit began.
   preview?: DraftPreview;
 }
 
@@ -123,6 +124,7 @@ export function edit(conversation: number, message: Message) {
   const text = textOf(message.body.content);
   editing(conversation).value = {
     edits: message,
+    epoch: epoch.peek(),
     ...(markdown.value && !isPlain(conversation)
       ? markdown.value.toMarkdown(text)
       : { text: text.text ?? '', marks: text.entities }),
@@ -218,7 +220,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
       return;
     }
     told.current = 0;
-    batch(() => send(conversation, { ...trimmed(written), answers, edits, preview }, options));
+    batch(() => send(conversation, { ...trimmed(written), answers, edits, epoch: written.epoch, preview }, options));
   };
   const keys = (e: KeyboardEvent) => {
     if (mentions.keys(e) || tools.keys(e)) return;
@@ -384,15 +386,15 @@ function send(conversation: number, written: ComposerState, { at, silent, unform
     const back = () => {
       editing(conversation).value ??= written;
     };
+    const target = { conversation_id: conversation, seq: edits.seq, epoch: written.epoch || undefined };
     if (!sameText(textOf(old), asText({ text, marks }))) {
-      const edited = enqueue('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content });
+      const edited = enqueue('Messages.Edit', { ...target, content });
       edited.catch(back);
       void preview?.addLater(
         content.text!,
         edited.then(() => edits),
       );
-    } else if (old?.text?.preview && !content.text?.preview)
-      void enqueue('Previews.Set', { conversation_id: conversation, seq: edits.seq });
+    } else if (old?.text?.preview && !content.text?.preview) void enqueue('Previews.Set', target);
     editing(conversation).value = undefined;
     return;
   }

@@ -11,8 +11,8 @@ import { autoDelete } from '../../store/outbox.ts';
 import { fetchMessage } from '../../store/queries.ts';
 import { log } from '../../store/state.ts';
 
-type Edit = RichText & { edits?: Message };
-type StoredEdit = RichText & { seq: number };
+type Edit = RichText & { edits?: Message; epoch?: string };
+type StoredEdit = RichText & { seq: number; epoch?: string };
 
 /**
  * useStoredEdit stores `editing` as a form draft, and resumes it unless its message is gone. It stores nothing in a chat
@@ -26,7 +26,10 @@ export function useStoredEdit(conversation: number, editing: Signal<Edit | undef
       if (edit === last) return;
       last = edit;
       const mayStore = !isEncrypted(conversation) && !autoDelete(conversation).peek();
-      stored.value = edit?.edits && mayStore ? { seq: edit.edits.seq, text: edit.text, marks: edit.marks } : undefined;
+      stored.value =
+        edit?.edits && mayStore
+          ? { seq: edit.edits.seq, text: edit.text, marks: edit.marks, epoch: edit.epoch }
+          : undefined;
     });
   }, [conversation]);
   useEffect(() => {
@@ -34,7 +37,8 @@ export function useStoredEdit(conversation: number, editing: Signal<Edit | undef
     if (!saved || editing.peek()) return;
     const resume = (message?: Message) => {
       if (stored.peek() !== saved || editing.peek()) return;
-      if (message && !message.body.revoked) editing.value = { edits: message, text: saved.text, marks: saved.marks };
+      if (message && !message.body.revoked)
+        editing.value = { edits: message, text: saved.text, marks: saved.marks, epoch: saved.epoch };
       else stored.value = undefined;
     };
     const cached = find(log(conversation).peek(), saved.seq);

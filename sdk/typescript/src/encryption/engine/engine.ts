@@ -210,9 +210,10 @@ export class Engine implements EngineApi {
     });
   }
 
-  async #hide({ conversation_id = 0, seqs, through }: MessagesHidden) {
+  async #hide(request: MessagesHidden) {
+    const { conversation_id = 0, seqs, through } = request;
     const chat = this.#ctx.chats.get(conversation_id);
-    if (chat) await this.#run((ctx) => hide(ctx, chat, seqs, through));
+    if (chat) await this.#run((ctx) => hide(ctx, chat, seqs, through, request));
   }
 
   /** checkIdentity does not publish, so that two browsers with one device ID do not keep replacing each other. */

@@ -282,3 +282,12 @@ export async function expire(ctx: Context): Promise<void> {
     if (row && row.expires_at === deadline.at) await removeRow(ctx, chat, row, 'everyone');
   }
 }
+
+/**
+ * isReplaced reports whether a row has taken the seq of the message that a queued request names. That happens after the
+ * server is restored from a backup.
+ */
+export function isReplaced(row: Row | undefined, request: object): boolean {
+  const { local_targets = [] } = request as { local_targets?: { seq: number; at?: number }[] };
+  return local_targets.some(({ seq, at }) => seq === row?.seq && at !== row.at);
+}

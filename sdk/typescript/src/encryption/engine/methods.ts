@@ -5,7 +5,7 @@ import { refsOf } from './content.ts';
 import { isSecretChat, type Chat, type Context, type Method, type SecretChat } from './context.ts';
 import { randomId } from './crypto.ts';
 import { EngineError } from './errors.ts';
-import { fileKey, getEntry, getRow } from './history.ts';
+import { fileKey, getEntry, getRow, isReplaced } from './history.ts';
 import type { Olm } from './olm.ts';
 import { encodePayload } from './payload.ts';
 import * as queries from './queries.ts';
@@ -27,18 +27,21 @@ const writes: Handlers<Chat> = {
     const { request_id, content, reply, auto_delete_seconds, silent, last_seen_seq, epoch } = request;
     const { forwarded } = request as { forwarded?: boolean }; // Only encrypted chats accept this field.
     const keys = await Promise.all(refsOf(content).map(async (ref) => [ref, await fileKey(ctx, ref)]));
-    const reply_to = reply?.seq ? (await getRow(ctx, chat, reply.seq))?.id : undefined;
+    const quoted = reply?.seq ? await getRow(ctx, chat, reply.seq) : undefined;
+    const reply_to = isReplaced(quoted, request) ? undefined : quoted?.id;
     const files = keys.length ? Object.fromEntries(keys) : undefined;
     const payload = { type: 'message', content, reply_to, forwarded, files };
     return send(ctx, chat, request_id, payload, { quiet: false, auto_delete_seconds, silent, last_seen_seq, epoch });
   },
-  async 'Messages.Edit'(ctx, chat, { request_id, seq, content }) {
-    const { id, by } = await targetOf(ctx, chat, seq);
+  async 'Messages.Edit'(ctx, chat, request) {
+    const { request_id, content } = request;
+    const { id, by } = await targetOf(ctx, chat, request);
     if (by !== ctx.me) throw new EngineError('denied', 'encrypted_chat_unsupported');
     return send(ctx, chat, request_id, { type: 'edit', target: id, content }, { quiet: true });
   },
-  async 'Reactions.React'(ctx, chat, { request_id, seq, emoji = [] }) {
-    const { id } = await targetOf(ctx, chat, seq);
+  async 'Reactions.React'(ctx, chat, request) {
+    const { request_id, emoji = [] } = request;
+    const { id } = await targetOf(ctx, chat, request);
     return send(ctx, chat, request_id, { type: 'reaction', target: id, emojis: emoji }, { quiet: true });
   },
   'Dialogs.SetDraft'(ctx, chat, { text, entities, reply_seq }) {
@@ -72,8 +75,9 @@ const secretWrites: Handlers<SecretChat> = {
   'Dialogs.MarkUnread': (ctx, chat, { unread }) => set(ctx, chat, { unread_mark: unread }),
 };
 
-async function targetOf(ctx: Context, chat: Chat, seq = 0) {
-  const row = await getRow(ctx, chat, seq);
+async function targetOf(ctx: Context, chat: Chat, request: { seq?: number }) {
+  const row = await getRow(ctx, chat, request.seq ?? 0);
+  if (isReplaced(row, request)) throw new EngineError('not_found', 'message_lost');
   if (!row?.id || !row.content) throw new EngineError('not_found', 'message_unavailable');
   return row;
 }

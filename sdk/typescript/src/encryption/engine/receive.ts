@@ -4,7 +4,17 @@ import type { Event, RosterResponse, SyncedDialog } from '../../types.ts';
 import type { Chat, Context } from './context.ts';
 import { commit } from './crypto.ts';
 import { EngineError, hasReason, isRefusal } from './errors.ts';
-import { addPayload, getRow, removeRow, removeRows, rowsOf, saveRow, waitingKey, type Row } from './history.ts';
+import {
+  addPayload,
+  getRow,
+  isReplaced,
+  removeRow,
+  removeRows,
+  rowsOf,
+  saveRow,
+  waitingKey,
+  type Row,
+} from './history.ts';
 import { second } from './jobs.ts';
 import { changesMembers, fetchRoster, scheduleRoster } from './members.ts';
 import type { Olm } from './olm.ts';
@@ -87,11 +97,11 @@ async function syncDialog(ctx: Context, { dialog, left, reset, more, through = 0
 }
 
 /** hide deletes the messages that the user has deleted for themselves. */
-export async function hide(ctx: Context, chat: Chat, seqs: number[] = [], through = 0) {
+export async function hide(ctx: Context, chat: Chat, seqs: number[] = [], through = 0, request = {}) {
   if (through) await removeRows(ctx, chat, { before: through + 1 }, 'me');
   for (const seq of seqs) {
     const row = await getRow(ctx, chat, seq);
-    if (row) await removeRow(ctx, chat, row, 'me');
+    if (row && !isReplaced(row, request)) await removeRow(ctx, chat, row, 'me');
   }
 }
 
