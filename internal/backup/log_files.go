@@ -21,6 +21,7 @@ import (
 type FileQueue struct {
 	dir     string // of the markers
 	objects string // the directory of the objects.Folder
+	added   chan struct{}
 
 	mu      sync.Mutex
 	running map[string]bool // the markers whose files are being shipped
@@ -30,7 +31,7 @@ type FileQueue struct {
 
 // NewFileQueue returns a queue with its markers in dir, for the objects in objectsDir.
 func NewFileQueue(dir, objectsDir string) *FileQueue {
-	return &FileQueue{dir: dir, objects: objectsDir, running: map[string]bool{}}
+	return &FileQueue{dir: dir, objects: objectsDir, added: make(chan struct{}, 1), running: map[string]bool{}}
 }
 
 // loggedFileName returns the name of an object's marker and of its copy in the log, such as 1767225600-7-0123….
@@ -49,8 +50,16 @@ func (q *FileQueue) Add(object string, at time.Time) error {
 	if err := keyfile.MakeFolder(q.dir); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(q.dir, loggedFileName(at, object)), nil, 0o600)
+	err := os.WriteFile(filepath.Join(q.dir, loggedFileName(at, object)), nil, 0o600)
+	select {
+	case q.added <- struct{}{}:
+	default:
+	}
+	return err
 }
+
+// Added receives a value after each burst of calls to Add.
+func (q *FileQueue) Added() <-chan struct{} { return q.added }
 
 // markers returns the names of the markers, oldest first.
 func (q *FileQueue) markers() []string {

@@ -80,7 +80,7 @@ func (c *RestoreCmd) findPoint(ctx context.Context, cfg config.Config) (p *resto
 	if p.until.IsZero() {
 		p.until = latest
 	}
-	return p, p.useNewest()
+	return p, p.useNewest(cfg.AbandonStores)
 }
 
 // useDirectory selects the backup in dir. Its parent may hold the log, but need not be readable.
@@ -114,9 +114,9 @@ func (p *restorePoint) requireNotNewer() error {
 	return nil
 }
 
-// useNewest selects the newest undamaged backup that is not after until.
-func (p *restorePoint) useNewest() error {
-	usable := slices.DeleteFunc(slices.Clone(p.all), func(b backup.Info) bool { return b.Damaged })
+// useNewest selects the newest undamaged backup that is not after until. It skips the stores that the operator has given up.
+func (p *restorePoint) useNewest(abandoned []string) error {
+	usable := slices.DeleteFunc(slices.Clone(p.all), func(b backup.Info) bool { return b.Damaged || slices.Contains(abandoned, b.Store) })
 	switch {
 	case len(usable) == 0:
 		return fmt.Errorf("there is no store or backup in %s", p.repo.Destination())

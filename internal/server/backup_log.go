@@ -186,6 +186,10 @@ func (n *Node) runCommitShipping() {
 			leadsSince = n.Host.Now()
 			checkedAt = time.Time{}
 		}
+		// A restored message would be useless without its file, so give files a head start.
+		if since, _ := s.Spool.Backlog(); time.Since(since) < shipInterval && !n.backups.log.files.Oldest().IsZero() {
+			continue
+		}
 		round, endRound := context.WithTimeout(ctx, shipTimeout)
 		var err error
 		if _, ok := n.newestCheckpoint(); !ok {
@@ -244,18 +248,28 @@ func (n *Node) noteShipping(err error) {
 func (n *Node) runFileShipping() {
 	ctx, cancel := n.untilDraining()
 	defer cancel()
-	for wasFailing := false; workgroup.Sleep(ctx, shipInterval); {
+	files := n.backups.log.files
+	for wasFailing := false; ctx.Err() == nil; {
+		added := files.Added()
+		if wasFailing {
+			added = nil
+		}
+		select {
+		case <-added:
+		case <-time.After(shipInterval):
+		case <-ctx.Done():
+		}
 		s := n.activeShipper()
-		if s == nil {
+		if s == nil || ctx.Err() != nil {
 			continue
 		}
-		err := n.backups.log.files.Ship(ctx, s.Log)
+		err := files.Ship(ctx, s.Log)
 		if err != nil && !wasFailing && ctx.Err() == nil {
 			n.Log.Error("cannot back up uploaded files; retrying", "error", err)
 		}
 		wasFailing = err != nil
 	}
-	_ = n.backups.log.files.Wait() // The canceled transfers stay queued.
+	_ = files.Wait() // The canceled transfers stay queued.
 }
 
 // shipNow ships the commits and the files that are waiting.

@@ -11,10 +11,7 @@ import (
 )
 
 // StoreID identifies the store. Its backups, its restored copies and all nodes of a cluster have the same ID.
-func (n *Node) StoreID() string {
-	secret := n.DB.Secret()
-	return datadir.Fingerprint(secret[:])
-}
+func (n *Node) StoreID() string { return storeID(n.DB) }
 
 // backupRisk describes why losing the data disk would lose all data. It returns nil if backups are elsewhere.
 func (n *Node) backupRisk() (risk *monitor.Notice, accepted bool) {
