@@ -30,6 +30,9 @@ type Config struct {
 	// Accept confirms that losing the data disk may lose all data: "data-disk" accepts backups on that disk,
 	// and "none" accepts having no backups. Without it, kith doctor fails in both cases. Default: not set.
 	Accept string `toml:"accept"`
+
+	// ManualOnly turns off continuous and scheduled backups, as for a temporary store.
+	ManualOnly bool `toml:"-"`
 }
 
 // The values of Config.Accept.

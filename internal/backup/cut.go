@@ -58,16 +58,9 @@ func (l Log) eachCut(ctx context.Context, yield func(Cut) bool) error {
 func (l Log) FindCut(ctx context.Context, b Info, until time.Time) (found Cut, err error) {
 	reached := map[uint16]uint64{}
 	for set, revision := range b.Revisions {
-		segments, err := l.segmentsFrom(ctx, set, revision)
-		if err != nil {
+		if reached[set], _, err = l.reach(ctx, set, revision); err != nil {
 			return found, err
 		}
-		for _, s := range segments {
-			if s.From <= revision {
-				revision = s.To.Revision
-			}
-		}
-		reached[set] = revision
 	}
 	found.At = b.At
 	err = l.eachCut(ctx, func(c Cut) bool {
@@ -82,4 +75,26 @@ func (l Log) FindCut(ctx context.Context, b Info, until time.Time) (found Cut, e
 		return !fits && c.At.After(b.At)
 	})
 	return found, err
+}
+
+// reach returns the last revision to which a set's segments continue a revision, and whether that is the end of its log.
+func (l Log) reach(ctx context.Context, set uint16, revision uint64) (reached uint64, isWhole bool, err error) {
+	segments, err := l.segmentsFrom(ctx, set, revision)
+	for _, s := range segments {
+		isWhole = s.From <= revision
+		if isWhole {
+			revision = s.To.Revision
+		}
+	}
+	return revision, isWhole, err
+}
+
+// IsWhole reports whether no set of the checkpoint b lacks a segment. It reads only their names.
+func (l Log) IsWhole(ctx context.Context, b Info) (bool, error) {
+	for set, revision := range b.Revisions {
+		if _, isWhole, err := l.reach(ctx, set, revision); !isWhole || err != nil {
+			return false, err
+		}
+	}
+	return true, nil
 }

@@ -349,6 +349,12 @@ func TestLog_FindsNewestCutThatAllSetsReach(t *testing.T) {
 		wantNoError(t, log.PutCut(t.Context(), Cut{At: time.Unix(int64(i+1), 0), Revisions: map[uint16]uint64{0: revision, 32: revision}}))
 	}
 	b := Info{At: time.Unix(0, 0), Revisions: map[uint16]uint64{0: 10, 32: 10}}
+	if isWhole, err := log.IsWhole(t.Context(), b); isWhole || err != nil {
+		t.Errorf("IsWhole = %t, %v, want false", isWhole, err)
+	}
+	if isWhole, err := log.IsWhole(t.Context(), Info{Revisions: map[uint16]uint64{0: 10, 32: 30}}); !isWhole || err != nil {
+		t.Errorf("IsWhole after the gap = %t, %v, want true", isWhole, err)
+	}
 	for until, want := range map[int64]uint64{9: 20, 1: 15, 0: 0} {
 		if cut, err := log.FindCut(t.Context(), b, time.Unix(until, 0)); err != nil || cut.Revisions[32] != want {
 			t.Errorf("FindCut until %d = %+v, %v, want revision %d", until, cut, err, want)

@@ -141,7 +141,8 @@ func (r *Replay) consume(records [][]byte) error {
 			continue
 		}
 		r.result.Reached = at
-		if r.pending = append(r.pending, group...); len(r.pending) >= replayGroupWrites {
+		r.pending = append(r.pending, group...)
+		if len(r.pending) >= replayGroupWrites {
 			if err := r.DB.Apply(r.pending); err != nil {
 				return err
 			}

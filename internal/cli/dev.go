@@ -106,7 +106,7 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.IsPublic()):
 		return usage("--nodes must be 1 or 3; a 3-node cluster requires a loopback address and does not support TLS, --keep, --clock or --logs")
 	case !c.Keep:
-		cfg.Backup.Schedule = ""                               // No later server would expire the backups of a temporary store.
+		cfg.Backup.ManualOnly = true                           // No later server would expire the backups of a temporary store.
 		if cfg.Backup.Dir, err = cfg.BackupDir(); err != nil { // Keep backups outside the temporary directory.
 			return err
 		}

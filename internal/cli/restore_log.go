@@ -143,7 +143,14 @@ func (r *rollForward) run(ctx context.Context, dirs []string, files string) erro
 		r.report.RestoredTo = cut.At
 	}
 	r.report.Revocations = len(r.report.revocations)
-	return nil
+	if len(dirs) == len(r.backup.Revisions) {
+		return nil
+	}
+	isWhole, err := r.repo.LogOf(r.backup).IsWhole(ctx, r.backup) // The sets on other machines must end their sessions alike.
+	if !isWhole {
+		r.report.Gap = cmp.Or(r.report.Gap, "the log of another replica set has a gap")
+	}
+	return err
 }
 
 // replaySet replays the log of one replica set. cut is nil unless there are several.

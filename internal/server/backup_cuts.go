@@ -39,7 +39,8 @@ func (n *Node) runCuts() {
 		}
 		cut, err := n.takeCut(ctx)
 		if err != nil {
-			if failures++; failures%cutFailures == 0 {
+			failures++
+			if failures%cutFailures == 0 {
 				n.Log.Warn("continuous backup cannot reach all replica sets", "error", err)
 				workgroup.Sleep(ctx, cutRetry)
 			}

@@ -90,15 +90,19 @@ func (n *Node) openBackupLog() error {
 }
 
 func (n *Node) backupsConfigured() bool {
-	return n.Config.Backup.HasDestination() || n.backups.schedule != nil
+	return !n.Config.Backup.ManualOnly && (n.Config.Backup.HasDestination() || n.backups.schedule != nil)
 }
 
 // wantsBackups reports whether the node keeps its backups current by itself.
-func (n *Node) wantsBackups() bool { return n.backupsConfigured() || !n.lastBackup().IsZero() }
+func (n *Node) wantsBackups() bool {
+	return n.backupsConfigured() || !n.Config.Backup.ManualOnly && !n.lastBackup().IsZero()
+}
 
 // supportsLog reports whether a log can continue the node's checkpoints. Without S3, the checkpoint of several replica sets is
 // one merged store, to which the commits of each set do not apply.
-func (n *Node) supportsLog() bool { return n.backups.Bucket != nil || !n.Host.Sharded() }
+func (n *Node) supportsLog() bool {
+	return !n.Config.Backup.ManualOnly && (n.backups.Bucket != nil || !n.Host.Sharded())
+}
 
 // startRecording turns continuous backup on. A failure leaves a gap, which rotateBacklog retries to end.
 func (n *Node) startRecording() {
