@@ -39,11 +39,15 @@ var (
 
 // putSegment stores records as s, whose Total it increases by their size. keys is nil on a server without encryption.
 func (l Log) putSegment(ctx context.Context, set uint16, s *Segment, records [][]byte, keys *keyring.Keyring) error {
-	var body []byte
+	size := 0
+	for _, record := range records {
+		size += protowire.SizeBytes(len(record))
+	}
+	body := make([]byte, 0, size)
 	for _, record := range records {
 		body = protowire.AppendBytes(body, record)
 	}
-	body = compressor().EncodeAll(body, nil)
+	body = compressor().EncodeAll(body, make([]byte, 0, size/2))
 	s.Total += int64(len(body))
 	key := l.setDir(set) + s.name()
 	data := compressor().EncodeAll(protowire.AppendString(nil, key), nil) // A decoder joins the two frames.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -87,16 +86,16 @@ func (s *Shipper) Ship(ctx context.Context, set uint16) error {
 	}
 	files, openRow := s.Spool.snapshot()
 	newest, _ := ReadPosition(openRow) // The host has encoded the row.
-	if diverged(head.To, []Position{newest}) || head.To.Revision > newest.Revision {
+	if head.To != newest && head.To.Revision >= newest.Revision {
 		return ErrDiverged
 	}
 	for len(files) > 0 {
-		records, positions, n := s.nextRecords(files, head.To.Revision)
-		if diverged(head.To, positions) {
+		next, n := s.nextBatch(files, head.To.Revision)
+		if next.divergesFrom(head.To) {
 			return ErrDiverged
 		}
-		if len(records) > 0 && (positions[len(positions)-1] != head.To || len(records) > 1) {
-			if err := s.put(ctx, &head, records, positions); err != nil {
+		if len(next.records) > 1 || len(next.records) == 1 && next.to != head.To {
+			if err := s.put(ctx, &head, next); err != nil {
 				return err
 			}
 		}
@@ -105,48 +104,64 @@ func (s *Shipper) Ship(ctx context.Context, set uint16) error {
 		files = files[n:]
 	}
 	if head == (Segment{}) || head.To != newest { // A segment without commits marks the start of the log, or the end of a gap.
-		return s.put(ctx, &head, [][]byte{openRow.record()}, []Position{newest})
+		return s.put(ctx, &head, batch{[][]byte{openRow.record()}, newest, newest})
 	}
 	s.head.Store(&head)
 	return nil
 }
 
-// diverged reports whether positions has another commit with the revision of p.
-func diverged(p Position, positions []Position) bool {
-	return slices.ContainsFunc(positions, func(q Position) bool { return q.Revision == p.Revision && q != p })
+// A batch holds the records of one segment.
+type batch struct {
+	records  [][]byte
+	from, to Position
 }
 
-// nextRecords returns the records of one segment, and the number of files that it has used. It skips the files that end before
-// the shipped revision, and ends before a gap.
-func (s *Shipper) nextRecords(files []spoolFile, shipped uint64) (records [][]byte, positions []Position, used int) {
+// divergesFrom reports whether b has another commit with the revision of p.
+func (b batch) divergesFrom(p Position) bool {
+	var at Position
+	for _, record := range b.records {
+		_, at, _ = decodeRecord(record, at) // The spool has checked the record's checksum.
+		if at.Revision >= p.Revision {
+			return at.Revision == p.Revision && at != p
+		}
+	}
+	return false
+}
+
+// nextBatch returns the next batch, and the number of files that it has used. It skips the files that end before the shipped
+// revision, and ends before a gap.
+func (s *Shipper) nextBatch(files []spoolFile, shipped uint64) (b batch, used int) {
 	var bytes int64
 	for ; used < len(files) && bytes < segmentTargetBytes; used++ {
 		f := files[used]
-		if len(positions) > 0 && f.from != positions[len(positions)-1] {
+		if b.records != nil && f.from != b.to {
 			break
 		}
 		if f.to.Revision < shipped {
 			continue
 		}
-		if more, at, ok := s.Spool.read(f); ok {
-			records = append(records, more...)
-			positions = append(positions, at...)
+		if records, ok := s.Spool.read(f); ok {
+			if b.records == nil {
+				b.from = f.from
+			}
+			b.records = append(b.records, records...)
+			b.to = f.to
 			bytes += f.bytes
 		}
 	}
-	return records, positions, used
+	return b, used
 }
 
 // put stores the segment after head, and advances head.
-func (s *Shipper) put(ctx context.Context, head *Segment, records [][]byte, positions []Position) error {
+func (s *Shipper) put(ctx context.Context, head *Segment, b batch) error {
 	if err := s.putKeys(ctx); err != nil {
 		return fmt.Errorf("store the keys: %w", err)
 	}
-	next := Segment{From: positions[0].Revision, To: positions[len(positions)-1], Since: head.Since, Total: head.Total, Keys: s.keys}
+	next := Segment{From: b.from.Revision, To: b.to, Since: head.Since, Total: head.Total, Keys: s.keys}
 	if next.From > head.To.Revision {
 		next.Since = next.From
 	}
-	if err := s.Log.putSegment(ctx, s.set, &next, records, s.Keys); err != nil {
+	if err := s.Log.putSegment(ctx, s.set, &next, b.records, s.Keys); err != nil {
 		return err
 	}
 	*head = next

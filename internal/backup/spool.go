@@ -1,9 +1,10 @@
 package backup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
-	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -90,7 +91,8 @@ func OpenSpool(db *storage.DB, dir string) (*Spool, error) {
 			continue
 		}
 		f := spoolFile{number: number, bytes: info.Size(), closedAt: info.ModTime()}
-		if f.from, err = s.readStart(number); err != nil { // A kill left it empty, or its key was dropped.
+		var ok bool
+		if f.from, ok = s.readStart(number); !ok { // A kill left it empty, or its key was dropped.
 			s.remove(f)
 			continue
 		}
@@ -211,15 +213,15 @@ func (s *Spool) remove(f spoolFile) {
 }
 
 // Backlog returns when the oldest closed file was closed, or the zero time, and the size of all closed files.
-func (s *Spool) Backlog() (since time.Time, bytes int64) {
+func (s *Spool) Backlog() (since time.Time, size int64) {
 	closed, _ := s.snapshot()
 	for _, f := range closed {
-		bytes += f.bytes
+		size += f.bytes
 	}
 	if len(closed) > 0 {
 		since = closed[0].closedAt
 	}
-	return since, bytes
+	return since, size
 }
 
 // snapshot returns the closed files, oldest first, and the revision row at which the open file starts.
@@ -229,48 +231,52 @@ func (s *Spool) snapshot() ([]spoolFile, revisionRow) {
 	return s.closed, s.openRow
 }
 
-// eachRecord calls yield with each intact record of a file and the position after it, until yield returns false.
-func (s *Spool) eachRecord(number uint64, yield func(record []byte, at Position) bool) error {
+// readRecords returns up to limit records of a file, which are all intact. sizeHint is the file's size, or 0.
+func (s *Spool) readRecords(number uint64, limit int, sizeHint int64) (records [][]byte) {
 	file, err := s.fs.Open(s.path(number))
 	if err != nil {
-		return err
+		return nil
 	}
 	defer file.Close() //nolint:errcheck // It was only read.
-	records := record.NewReader(file, 0)
-	for at := (Position{}); ; {
-		next, err := records.Next()
-		if err != nil {
-			return err
-		}
-		data, err := io.ReadAll(next)
+	all := bytes.NewBuffer(make([]byte, 0, sizeHint+bytes.MinRead))
+	for reader := record.NewReader(file, 0); len(records) < limit; {
+		start := all.Len()
+		next, err := reader.Next()
 		if err == nil {
-			_, at, err = decodeRecord(data, at)
+			_, err = all.ReadFrom(next)
 		}
-		if err != nil || !yield(data, at) {
-			return err
+		if err != nil { // This is the end, or a torn write.
+			break
+		}
+		records = append(records, all.Bytes()[start:])
+	}
+	return records
+}
+
+func (s *Spool) readStart(number uint64) (Position, bool) {
+	records := s.readRecords(number, 1, 0)
+	if len(records) == 0 {
+		return Position{}, false
+	}
+	_, start, err := decodeRecord(records[0], Position{})
+	return start, err == nil
+}
+
+// read returns the records of a closed file, or false if any is missing. It omits the records after f.to, whose commit a kill
+// has prevented. It decodes only the last few, to save CPU time.
+func (s *Spool) read(f spoolFile) (records [][]byte, ok bool) {
+	records = s.readRecords(f.number, math.MaxInt, f.bytes)
+	for i, data := range slices.Backward(records) {
+		switch _, at, err := decodeRecord(data, Position{}); {
+		case err != nil:
+			return nil, false
+		case at.Revision > f.to.Revision:
+			records = records[:i]
+		case at != Position{} || i == 0:
+			return records, at == f.to
 		}
 	}
-}
-
-func (s *Spool) readStart(number uint64) (start Position, err error) {
-	err = s.eachRecord(number, func(_ []byte, at Position) bool {
-		start = at
-		return false
-	})
-	return start, err
-}
-
-// read returns the records of a closed file with their positions, or false if any is missing. It omits the records after
-// f.to, whose commit a kill has prevented.
-func (s *Spool) read(f spoolFile) (records [][]byte, positions []Position, ok bool) {
-	_ = s.eachRecord(f.number, func(record []byte, at Position) bool { // The last position tells whether the file is complete.
-		if at.Revision <= f.to.Revision {
-			records = append(records, record)
-			positions = append(positions, at)
-		}
-		return at.Revision <= f.to.Revision
-	})
-	return records, positions, len(positions) > 0 && positions[len(positions)-1] == f.to
+	return nil, false
 }
 
 // Close stops recording. The files stay for the next OpenSpool.
