@@ -1763,7 +1763,7 @@ const file_actors_feature_identity_accounts_accounts_proto_rawDesc = "" +
 	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\r\x92\xb5\x18\t\b\xa1\x03\x10\x02\x18\x01 \x01\"\xa2\x01\n" +
 	"\fDataLocation\x12)\n" +
 	"\x10grants_privilege\x18\x01 \x01(\bR\x0fgrantsPrivilege\x12#\n" +
-	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:B\x9a\xb5\x18>\b\x80\x02\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\tX\x012\x85\x0f\n" +
+	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:B\x9a\xb5\x18>\b\x80\x02\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\tX\x012\x88\x0f\n" +
 	"\bAccounts\x12G\n" +
 	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12Q\n" +
 	"\tGetExport\x12\x19.kith.v1.GetExportRequest\x1a\x1a.kith.v1.GetExportResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
@@ -1773,8 +1773,8 @@ const file_actors_feature_identity_accounts_accounts_proto_rawDesc = "" +
 	"\x06Delete\x12\x1d.kith.v1.DeleteAccountRequest\x1a\x1e.kith.v1.DeleteAccountResponse\"\x13\x8a\xb5\x18\x0f\b\x010\x01@\x01H\x01P\x01x\x03\xe0\x01\x01\x12`\n" +
 	"\x0eDeletionPolicy\x12\x1e.kith.v1.DeletionPolicyRequest\x1a\x1f.kith.v1.DeletionPolicyResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12r\n" +
 	"\fCancelDelete\x12%.kith.v1.CancelAccountDeletionRequest\x1a&.kith.v1.CancelAccountDeletionResponse\"\x13\x8a\xb5\x18\x0f\b\x010\x01@\x01H\x01P\x01x\x03\xe0\x01\x01\x12M\n" +
-	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Y\n" +
-	"\vSetIdleDays\x12\x1b.kith.v1.SetIdleDaysRequest\x1a\x1c.kith.v1.SetIdleDaysResponse\"\x0f\x8a\xb5\x18\v\b\x01@\x01P\x01x\x03\xc8\x01\x01\x12S\n" +
+	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12\\\n" +
+	"\vSetIdleDays\x12\x1b.kith.v1.SetIdleDaysRequest\x1a\x1c.kith.v1.SetIdleDaysResponse\"\x12\x8a\xb5\x18\x0e\b\x01@\x01P\x01x\x03\xc8\x01\x01\xe0\x01\x01\x12S\n" +
 	"\tRecordUse\x12\x19.kith.v1.RecordUseRequest\x1a\x1a.kith.v1.RecordUseResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12S\n" +
 	"\n" +
 	"ExpireIdle\x12\x1a.kith.v1.ExpireIdleRequest\x1a\x1b.kith.v1.ExpireIdleResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +

@@ -1406,13 +1406,13 @@ const file_actors_feature_platform_backend_backend_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\x05 \x01(\x03R\tcreatedAt\x12\x14\n" +
 	"\x05until\x18\x06 \x01(\x03R\x05until\x12#\n" +
-	"\rclient_secret\x18\a \x01(\bR\fclientSecret:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\xd2\x06\n" +
+	"\rclient_secret\x18\a \x01(\bR\fclientSecret:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\xd5\x06\n" +
 	"\x05Users\x12X\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateUserRequest\x1a\x1b.kith.v1.CreateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12N\n" +
 	"\x04List\x12\x19.kith.v1.ListUsersRequest\x1a\x1a.kith.v1.ListUsersResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x03\x90\x02\x01\x12R\n" +
 	"\x03Get\x12\x17.kith.v1.GetUserRequest\x1a\x18.kith.v1.GetUserResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x90\x02\x01\x12o\n" +
-	"\aSuspend\x12\x1b.kith.v1.SuspendUserRequest\x1a\x1c.kith.v1.SuspendUserResponse\")\x8a\xb5\x18%\b\x01\x12\auser_id(\x010\x01@\x01p\x05\xd2\x01\fuser.suspend\xe0\x01\x01\x12r\n" +
-	"\tReinstate\x12\x1d.kith.v1.ReinstateUserRequest\x1a\x1e.kith.v1.ReinstateUserResponse\"&\x8a\xb5\x18\"\b\x01\x12\auser_id(\x01@\x01p\x05\xd2\x01\x0euser.reinstate\x12L\n" +
+	"\aSuspend\x12\x1b.kith.v1.SuspendUserRequest\x1a\x1c.kith.v1.SuspendUserResponse\")\x8a\xb5\x18%\b\x01\x12\auser_id(\x010\x01@\x01p\x05\xd2\x01\fuser.suspend\xe0\x01\x01\x12u\n" +
+	"\tReinstate\x12\x1d.kith.v1.ReinstateUserRequest\x1a\x1e.kith.v1.ReinstateUserResponse\")\x8a\xb5\x18%\b\x01\x12\auser_id(\x01@\x01p\x05\xd2\x01\x0euser.reinstate\xe0\x01\x01\x12L\n" +
 	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12^\n" +
 	"\vSetPassword\x12\x1f.kith.v1.SetUserPasswordRequest\x1a .kith.v1.SetUserPasswordResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12j\n" +
 	"\vSetMetadata\x12\x1f.kith.v1.SetUserMetadataRequest\x1a .kith.v1.SetUserMetadataResponse\"\x18\x8a\xb5\x18\x14\b\x01\x12\auser_id(\x01@\x01p\x03\xd8\x01\x01\x12L\n" +

@@ -864,11 +864,11 @@ const file_actors_feature_community_browsing_browsing_proto_rawDesc = "" +
 	"\n" +
 	"Favourites\x12L\n" +
 	"\x03Set\x12\x1c.kith.v1.SetFavouriteRequest\x1a\x1d.kith.v1.SetFavouriteResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12T\n" +
-	"\x04List\x12\x1e.kith.v1.ListFavouritesRequest\x1a\x1f.kith.v1.ListFavouritesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x012\xe4\x02\n" +
+	"\x04List\x12\x1e.kith.v1.ListFavouritesRequest\x1a\x1f.kith.v1.ListFavouritesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x012\xe7\x02\n" +
 	"\bBrowsing\x12V\n" +
 	"\x06Record\x12\x1e.kith.v1.RecordBrowsingRequest\x1a\x1f.kith.v1.RecordBrowsingResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12N\n" +
-	"\x04List\x12\x1b.kith.v1.ListBrowsedRequest\x1a\x1c.kith.v1.ListBrowsedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12U\n" +
-	"\x05Pause\x12\x1d.kith.v1.PauseBrowsingRequest\x1a\x1e.kith.v1.PauseBrowsingResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12Y\n" +
+	"\x04List\x12\x1b.kith.v1.ListBrowsedRequest\x1a\x1c.kith.v1.ListBrowsedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12X\n" +
+	"\x05Pause\x12\x1d.kith.v1.PauseBrowsingRequest\x1a\x1e.kith.v1.PauseBrowsingResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12Y\n" +
 	"\x06Delete\x12\x1d.kith.v1.DeleteBrowsedRequest\x1a\x1e.kith.v1.DeleteBrowsedResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\xe0\x01\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

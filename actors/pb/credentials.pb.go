@@ -1828,7 +1828,7 @@ const file_actors_feature_identity_signin_credentials_proto_rawDesc = "" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x03 \x01(\tR\x02os\x12\x10\n" +
-	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\x97\t\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\x94\t\n" +
 	"\vCredentials\x12\\\n" +
 	"\x04List\x12\x1f.kith.v1.ListCredentialsRequest\x1a .kith.v1.ListCredentialsResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x06\x90\x02\x01\x12\\\n" +
@@ -1839,8 +1839,9 @@ const file_actors_feature_identity_signin_credentials_proto_rawDesc = "" +
 	"\n" +
 	"NewPasskey\x12\x1a.kith.v1.NewPasskeyRequest\x1a\x1b.kith.v1.NewPasskeyResponse\"\n" +
 	"\x8a\xb5\x18\x06@\x01`\x01x\x06\x12V\n" +
-	"\vSetPassword\x12\x1b.kith.v1.SetPasswordRequest\x1a\x1c.kith.v1.SetPasswordResponse\"\f\x8a\xb5\x18\b@\x01H\x01`\x01x\x06\x12`\n" +
-	"\x06Remove\x12 .kith.v1.RemoveCredentialRequest\x1a!.kith.v1.RemoveCredentialResponse\"\x11\x8a\xb5\x18\r\b\x010\x01@\x01H\x01x\x06\xe0\x01\x01\x12N\n" +
+	"\vSetPassword\x12\x1b.kith.v1.SetPasswordRequest\x1a\x1c.kith.v1.SetPasswordResponse\"\f\x8a\xb5\x18\b@\x01H\x01`\x01x\x06\x12]\n" +
+	"\x06Remove\x12 .kith.v1.RemoveCredentialRequest\x1a!.kith.v1.RemoveCredentialResponse\"\x0e\x8a\xb5\x18\n" +
+	"\b\x010\x01@\x01H\x01x\x06\x12N\n" +
 	"\bShowLink\x12\x18.kith.v1.ShowLinkRequest\x1a\x19.kith.v1.ShowLinkResponse\"\r\x8a\xb5\x18\x06@\x01`\x01x\x06\x90\x02\x01\x12^\n" +
 	"\tRecognize\x12\x1f.kith.v1.RecognizeDeviceRequest\x1a .kith.v1.RecognizeDeviceResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x010\x01@\x01H\x01x\x06\x12Q\n" +

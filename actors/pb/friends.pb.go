@@ -2685,10 +2685,10 @@ const file_actors_feature_users_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xe2\v\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xe5\v\n" +
 	"\aFriends\x12X\n" +
-	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12Z\n" +
-	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12S\n" +
+	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12]\n" +
+	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12S\n" +
 	"\vSendRequest\x12\x1a.kith.v1.SendFriendRequest\x1a\x1b.kith.v1.SendFriendResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x98\x02\x01\x12O\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptFriendRequest\x1a\x1d.kith.v1.AcceptFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12T\n" +
 	"\aDecline\x12\x1d.kith.v1.DeclineFriendRequest\x1a\x1e.kith.v1.DeclineFriendResponse\"\n" +

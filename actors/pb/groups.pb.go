@@ -5521,7 +5521,7 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x9c/\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xa3/\n" +
 	"\x06Groups\x12R\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12P\n" +
 	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12Z\n" +
@@ -5541,9 +5541,9 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12S\n" +
 	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12X\n" +
 	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12^\n" +
-	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12e\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x98\x02\x02\x12\x7f\n" +
-	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\"+\x8a\xb5\x18'\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\x98\x02\x02\x12a\n" +
+	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12h\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x98\x02\x02\x12\x82\x01\n" +
+	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\".\x8a\xb5\x18*\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\xe0\x01\x01\x98\x02\x02\x12a\n" +
 	"\fUsernameLost\x12!.kith.v1.GroupUsernameLostRequest\x1a\".kith.v1.GroupUsernameLostResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12w\n" +
 	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"6\x8a\xb5\x182\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\x13conversation.delete\xe0\x01\x01\x12o\n" +

@@ -377,10 +377,10 @@ const file_actors_feature_chats_modes_modes_proto_rawDesc = "" +
 	"\x14SyncDiscreetResponse\"N\n" +
 	"\x11ProtectionChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x1c\n" +
-	"\tprotected\x18\x02 \x01(\bR\tprotected:\v\x92\xb5\x18\a\b\x90\x03\x10\x02\x18\x012\xb1\x02\n" +
+	"\tprotected\x18\x02 \x01(\bR\tprotected:\v\x92\xb5\x18\a\b\x90\x03\x10\x02\x18\x012\xb4\x02\n" +
 	"\x05Modes\x12e\n" +
-	"\vSetDiscreet\x12\x1b.kith.v1.SetDiscreetRequest\x1a\x1c.kith.v1.SetDiscreetResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
-	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12W\n" +
+	"\vSetDiscreet\x12\x1b.kith.v1.SetDiscreetRequest\x1a\x1c.kith.v1.SetDiscreetResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
+	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12W\n" +
 	"\fSyncDiscreet\x12\x1c.kith.v1.SyncDiscreetRequest\x1a\x1d.kith.v1.SyncDiscreetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 

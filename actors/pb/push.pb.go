@@ -3882,14 +3882,14 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\banswered\x18\x04 \x01(\bR\banswered\"\xb1\x01\n" +
 	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xd2\r\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xd5\r\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12^\n" +
 	"\n" +
-	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xe0\x01\x01\x12_\n" +
-	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12]\n" +
+	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xe0\x01\x01\x12b\n" +
+	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12]\n" +
 	"\rSetForeground\x12\x1d.kith.v1.SetForegroundRequest\x1a\x1e.kith.v1.SetForegroundResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12f\n" +
 	"\fSetNotifyAll\x12\x1c.kith.v1.SetNotifyAllRequest\x1a\x1d.kith.v1.SetNotifyAllResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
 	"\fGetNotifyAll\x12\x1c.kith.v1.GetNotifyAllRequest\x1a\x1d.kith.v1.GetNotifyAllResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +

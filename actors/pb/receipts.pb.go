@@ -2004,14 +2004,14 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x03all\x18\x02 \x01(\bR\x03all:W\x9a\xb5\x18S\bA\x1a=to count mentions and update the count when a message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x82\x01\n" +
 	"\x0eReceiptSetting\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x18\n" +
-	"\achanges\x18\x02 \x01(\rR\achanges:D\x9a\xb5\x18@\bB\x1a,to send read receipts only if you allow them*\bsettings0\x01@\x01X\x012\x96\a\n" +
+	"\achanges\x18\x02 \x01(\rR\achanges:D\x9a\xb5\x18@\bB\x1a,to send read receipts only if you allow them*\bsettings0\x01@\x01X\x012\x99\a\n" +
 	"\bReceipts\x12_\n" +
 	"\bMarkRead\x12\x18.kith.v1.MarkReadRequest\x1a\x19.kith.v1.MarkReadResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xc0\x01\x01\x12n\n" +
 	"\rMarkDelivered\x12\x1d.kith.v1.MarkDeliveredRequest\x1a\x1e.kith.v1.MarkDeliveredResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xc0\x01\x01\x12Z\n" +
 	"\aReaders\x12\x17.kith.v1.ReadersRequest\x1a\x18.kith.v1.ReadersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12f\n" +
-	"\vReadThrough\x12\x1b.kith.v1.ReadThroughRequest\x1a\x1c.kith.v1.ReadThroughResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x02\x90\x02\x01\x12T\n" +
+	"\vReadThrough\x12\x1b.kith.v1.ReadThroughRequest\x1a\x1c.kith.v1.ReadThroughResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x02\x90\x02\x01\x12W\n" +
 	"\n" +
-	"SetSharing\x12\x1a.kith.v1.SetSharingRequest\x1a\x1b.kith.v1.SetSharingResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12I\n" +
+	"SetSharing\x12\x1a.kith.v1.SetSharingRequest\x1a\x1b.kith.v1.SetSharingResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12I\n" +
 	"\aSharing\x12\x17.kith.v1.SharingRequest\x1a\x18.kith.v1.SharingResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12N\n" +
 	"\tSharePage\x12\x19.kith.v1.SharePageRequest\x1a\x1a.kith.v1.SharePageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12B\n" +

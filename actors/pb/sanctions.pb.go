@@ -1424,13 +1424,13 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\x0eSanctionLifted\x12-\n" +
 	"\bsanction\x18\x01 \x01(\v2\x11.kith.v1.SanctionR\bsanction:\r\x92\xb5\x18\t\b\xa1\b\x10\x02\x18\x01 \x01\"<\n" +
 	"\x13AccountLimitChanged\x12\x18\n" +
-	"\alimited\x18\x01 \x01(\bR\alimited:\v\x92\xb5\x18\a\b\xa2\b\x10\x02\x18\x012\xa9\v\n" +
+	"\alimited\x18\x01 \x01(\bR\alimited:\v\x92\xb5\x18\a\b\xa2\b\x10\x02\x18\x012\xa6\v\n" +
 	"\tSanctions\x12T\n" +
 	"\x04List\x12\x1d.kith.v1.ListSanctionsRequest\x1a\x1e.kith.v1.ListSanctionsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12d\n" +
 	"\x06Appeal\x12\x1e.kith.v1.AppealSanctionRequest\x1a\x1f.kith.v1.AppealSanctionResponse\"\x19\x8a\xb5\x18\x15\b\a\x12\vsanction_id0\x01@\x01P\x01\x12b\n" +
 	"\aHistory\x12\x1f.kith.v1.SanctionHistoryRequest\x1a\x1e.kith.v1.ListSanctionsResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id@\x01p\x05\x90\x02\x01\x12Z\n" +
-	"\x04Lift\x12\x1c.kith.v1.LiftSanctionRequest\x1a\x1d.kith.v1.LiftSanctionResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id0\x01@\x01p\x05\x12Z\n" +
-	"\x06Impose\x12\x1e.kith.v1.ImposeSanctionRequest\x1a\x1f.kith.v1.ImposeSanctionResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xe0\x01\x01\x12`\n" +
+	"\x04Lift\x12\x1c.kith.v1.LiftSanctionRequest\x1a\x1d.kith.v1.LiftSanctionResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id0\x01@\x01p\x05\x12W\n" +
+	"\x06Impose\x12\x1e.kith.v1.ImposeSanctionRequest\x1a\x1f.kith.v1.ImposeSanctionResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12`\n" +
 	"\n" +
 	"MarkLifted\x12\".kith.v1.MarkSanctionLiftedRequest\x1a\x1d.kith.v1.LiftSanctionResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xe0\x01\x01\x12W\n" +
 	"\x06Expire\x12\x1e.kith.v1.ExpireSanctionRequest\x1a\x1f.kith.v1.ExpireSanctionResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +

@@ -2830,15 +2830,15 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12)\n" +
 	"\remail_pending\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\femailPending\x12\"\n" +
-	"\tautomatic\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\tautomatic:\\\x9a\xb5\x18X\b\xd4\a\x1a&to show and email you security notices*\bsecurity0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\x02at2\xed\x0e\n" +
+	"\tautomatic\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\tautomatic:\\\x9a\xb5\x18X\b\xd4\a\x1a&to show and email you security notices*\bsecurity0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\x02at2\xf0\x0e\n" +
 	"\x0fServiceMessages\x12[\n" +
 	"\x04Send\x12\".kith.v1.SendServiceMessageRequest\x1a#.kith.v1.SendServiceMessageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04@\x01p\x04\x12[\n" +
 	"\x03Get\x12!.kith.v1.GetServiceMessageRequest\x1a\".kith.v1.GetServiceMessageResponse\"\r\x8a\xb5\x18\x06\b\x04@\x01p\x04\x90\x02\x01\x12`\n" +
 	"\x04List\x12#.kith.v1.ListServiceMessagesRequest\x1a$.kith.v1.ListServiceMessagesResponse\"\r\x8a\xb5\x18\x06\b\x04@\x01p\x04\x90\x02\x01\x12c\n" +
 	"\x06Cancel\x12$.kith.v1.CancelServiceMessageRequest\x1a%.kith.v1.CancelServiceMessageResponse\"\f\x8a\xb5\x18\b\b\x040\x01@\x01p\x04\x12e\n" +
-	"\vGetSettings\x12\".kith.v1.GetServiceSettingsRequest\x1a#.kith.v1.GetServiceSettingsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12g\n" +
-	"\vSetSettings\x12\".kith.v1.SetServiceSettingsRequest\x1a#.kith.v1.SetServiceSettingsResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xc8\x01\x01\x12c\n" +
+	"\vGetSettings\x12\".kith.v1.GetServiceSettingsRequest\x1a#.kith.v1.GetServiceSettingsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12j\n" +
+	"\vSetSettings\x12\".kith.v1.SetServiceSettingsRequest\x1a#.kith.v1.SetServiceSettingsResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01P\x01\xc8\x01\x01\xe0\x01\x01\x12c\n" +
 	"\x0fSecurityNotices\x12\x1f.kith.v1.SecurityNoticesRequest\x1a .kith.v1.SecurityNoticesResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12\\\n" +
 	"\x0fPublishIncident\x12\x1f.kith.v1.PublishIncidentRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12\\\n" +
 	"\x0fAnnounceRestore\x12\x1f.kith.v1.AnnounceRestoreRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x02\x12Y\n" +

@@ -1764,9 +1764,9 @@ const file_actors_feature_messaging_timers_timers_proto_rawDesc = "" +
 	"\x0eScheduledOrder:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x9d\x01\n" +
 	"\rScheduleQuota\x12\x10\n" +
 	"\x03kib\x18\x01 \x01(\x04R\x03kib\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:a\x9a\xb5\x18]\bt\x1a2to limit the messages you schedule for any one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xb0\t\n" +
-	"\x06Timers\x12k\n" +
-	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:a\x9a\xb5\x18]\bt\x1a2to limit the messages you schedule for any one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xb3\t\n" +
+	"\x06Timers\x12n\n" +
+	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12c\n" +
 	"\n" +
 	"AutoDelete\x12\x1a.kith.v1.AutoDeleteRequest\x1a\x1b.kith.v1.AutoDeleteResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12G\n" +
 	"\x06Expire\x12\x16.kith.v1.ExpireRequest\x1a\x17.kith.v1.ExpireResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +

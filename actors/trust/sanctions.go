@@ -53,7 +53,9 @@ func AddSanction(tx *entity.Tx, s *pb.Sanction) {
 	pruneSanctions(tx, s.TribeId != 0)
 	s.At = tx.Now().UnixMilli()
 	s.State = pb.Sanction_ACTIVE
-	s.Id = DeriveCase(tx, fmt.Sprintln("sanction", tx.Self().ID, tx.Head().Seq, s.At)).ID
+	if !tx.Caller().Repeated || s.Id == 0 {
+		s.Id = DeriveCase(tx, fmt.Sprintln("sanction", tx.Self().ID, tx.Head().Seq, s.At)).ID
+	}
 	if s.Kind == pb.Sanction_REMOVED {
 		s.State = pb.Sanction_ENDED
 		s.EndedAt = s.At

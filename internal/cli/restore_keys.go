@@ -119,7 +119,7 @@ func (p *keyPlan) rewrapper(old keyring.Holders) func(scratch string) error {
 		if err := p.keys.Rewrap(context.Background(), p.server.KeyHolders()); err != nil {
 			return fmt.Errorf("the restored server could not start with its key holders: %w; put the key in place, or change [encryption.holders]", err)
 		}
-		p.notef("The restored data uses this server's key holders (%s). The source still needs its original keys.", strings.Join(p.keys.HolderNames(), ", "))
+		p.notef("The restored data uses this server's key holders (%s). The source still needs its original keys.\nSave this server's key now: your old key does not open the backups that it will write.", strings.Join(p.keys.HolderNames(), ", "))
 		return nil
 	}
 }

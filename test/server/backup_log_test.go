@@ -131,6 +131,7 @@ func TestRestoreAt_RepeatsRevocations(t *testing.T) {
 		s.MustCall(t, "ann", "Groups.CreateLink", "{"+in+"}", &link)
 		join := in + `,"link":"` + link.Link.Token + `"`
 		must(t, call(s, "cat", "Groups.Join", join))
+		must(t, call(s, "eve", "Groups.Join", join))
 		chat := s.OpenDirect(t)
 		pin := s.SendText(t, "ann", chat, "my card PIN is 9921")
 		kept := s.SendText(t, "ann", chat, "kept")
@@ -147,6 +148,9 @@ func TestRestoreAt_RepeatsRevocations(t *testing.T) {
 		must(t, call(s, "dan", "Groups.Join", join)) // The moderator is newer than the restored state.
 		must(t, call(s, "ann", "Groups.SetRole", in+`,"user_id":"dan","role":"ADMIN"`))
 		must(t, call(s, "dan", "Groups.Remove", in+`,"user_id":"cat"`))
+		must(t, call(s, "ann", "Groups.Change", in+`,"history_hidden":true`))
+		soon := fmt.Sprintf(`,"user_id":"eve","until":%d`, s.Host.Now().Add(45*time.Second).UnixMilli())
+		must(t, call(s, "ann", "Groups.Remove", in+soon))
 		s.Post(t, "Devices.SignOut", `{"all_others":true}`, laptop...).Want(t, 200, "")
 		tablet := bearer(signIn(s, "tablet", "correct horse", false).Field("access_token")) // So is this device.
 		s.Post(t, "Credentials.SetPassword", `{"password":"a different battery staple"}`, tablet...).Want(t, 200, "")
@@ -155,7 +159,10 @@ func TestRestoreAt_RepeatsRevocations(t *testing.T) {
 		data, said := restoreFrom(t, cli.RestoreCmd{At: backup.FormatTime(at)}, settings, s)
 		wantContains(t, "the output", said, "repeats the later sign-outs")
 		wantSessionsKept(t, data, true)
-		again := startServer(t, data, accounts, "tenants.demo.policy.revoke_window_direct=0s") // A restore can come after any window.
+		again := startServerLater(t, data, 46*time.Second, accounts, "tenants.demo.policy.revoke_window_direct=0s") // A restore can come after any window.
+		servertest.Eventually(t, "the temporary ban has ended", func() bool { return call(again, "eve", "Groups.Join", join) == nil })
+		info, _ := again.Call("ann", "Groups.Get", "{"+in+"}")
+		wantContains(t, "the group", info, `"history_hidden":true`)
 		if got := again.History(t, chat); got[pin] != "" || got[kept] != "kept" || got[lost] != "" {
 			t.Errorf("the restored chat has %v, want only the kept message", got)
 		}

@@ -119,7 +119,7 @@ func TestHold_SurvivesErasureRestartAndRestore(t *testing.T) {
 		c.Close(t)
 		dir := c.newDataDirWithKeys(t)
 		must(t, restore(backup, dir))
-		c.testServer = startServerLater(t, dir, 2*time.Minute, backups)
+		c.testServer = startServerLater(t, dir, 2*time.Minute)
 		c.awaitErasure()
 		wantContains(t, "the copy in "+backup, c.disclose(), "held message", "held file")
 	}

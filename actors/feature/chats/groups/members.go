@@ -199,7 +199,7 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !transferOwnership(tx, me) {
+	if tx.Caller().Repeated && me.Role == pb.Role_OWNER || !transferOwnership(tx, me) { // A restore may have lost the chosen successor.
 		return nil, errOwnerCannotLeave
 	}
 	conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)

@@ -58,9 +58,10 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 }
 
 // endOfSanction returns until if it is within the allowed range, and 0 (permanent) otherwise. For the
-// tenant, whose clock is trusted, the range is from now to maxTenantSanction.
+// tenant, whose clock is trusted, the range is from now to maxTenantSanction. So it is for a repeated call, whose
+// end may have passed.
 func endOfSanction(tx *entity.Tx, until int64) int64 {
-	if tx.Caller().IsTenant() && until > 0 && until <= tx.Now().Add(maxTenantSanction).UnixMilli() {
+	if (tx.Caller().IsTenant() || tx.Caller().Repeated) && until > 0 && until <= tx.Now().Add(maxTenantSanction).UnixMilli() {
 		return max(until, tx.Now().UnixMilli())
 	}
 	if until < tx.Now().Add(minSanction).UnixMilli() || until > tx.Now().Add(maxSanction).UnixMilli() {

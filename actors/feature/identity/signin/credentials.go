@@ -63,6 +63,9 @@ func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCr
 	c := req.Proved.Credential
 	resp := &pb.StoreCredentialResponse{}
 	if tx.Caller().Repeated && c.Method == pb.Credential_OTHER_DEVICE { // An approval by QR code is valid only for minutes.
+		own := user.Credentials.Edit(tx)
+		own.LastId++ // Later removals name credentials by ID.
+		user.Credentials.Put(tx, own)
 		return resp, nil
 	}
 	allowed := requireConfirmed
@@ -171,6 +174,10 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 func drop(tx *entity.Tx, c *pb.Credential) {
 	if c == nil {
 		return
+	}
+	if c.Method != pb.Credential_OTHER_DEVICE { // Whatever has removed it, a restore must not bring it back.
+		account, _ := user.Accounts.Get(tx)
+		tx.RepeatAfterRestore(entity.UserCaller(tx.Self().Tenant, account.GetUserId(), tx.Caller().Device), &pb.RemoveCredentialRequest{Id: c.Id})
 	}
 	own := user.Credentials.Edit(tx)
 	unlist(tx, own, c)

@@ -92,6 +92,7 @@ func impose(tx *entity.Tx, req *pb.ImposeSanctionRequest) (*pb.ImposeSanctionRes
 		s.Statement = ""
 	}
 	trust.AddSanction(tx, s)
+	tx.RepeatAfterRestore(tx.Caller(), &pb.ImposeSanctionRequest{Sanction: s.CloneVT()}) // With its ID, by which it is lifted.
 	return &pb.ImposeSanctionResponse{}, nil
 }
 
