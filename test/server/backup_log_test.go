@@ -132,6 +132,7 @@ func TestRestoreAt_RepeatsRevocations(t *testing.T) {
 		join := in + `,"link":"` + link.Link.Token + `"`
 		must(t, call(s, "cat", "Groups.Join", join))
 		must(t, call(s, "eve", "Groups.Join", join))
+		must(t, call(s, "fay", "Groups.Join", join))
 		chat := s.OpenDirect(t)
 		pin := s.SendText(t, "ann", chat, "my card PIN is 9921")
 		kept := s.SendText(t, "ann", chat, "kept")
@@ -149,6 +150,8 @@ func TestRestoreAt_RepeatsRevocations(t *testing.T) {
 		must(t, call(s, "ann", "Groups.SetRole", in+`,"user_id":"dan","role":"ADMIN"`))
 		must(t, call(s, "dan", "Groups.Remove", in+`,"user_id":"cat"`))
 		must(t, call(s, "ann", "Groups.Change", in+`,"history_hidden":true`))
+		must(t, call(s, "ann", "Groups.Remove", in+`,"user_id":"fay"`))
+		must(t, call(s, "ann", "Groups.Invite", in+`,"user_ids":["fay"]`))
 		soon := fmt.Sprintf(`,"user_id":"eve","until":%d`, s.Host.Now().Add(45*time.Second).UnixMilli())
 		must(t, call(s, "ann", "Groups.Remove", in+soon))
 		s.Post(t, "Devices.SignOut", `{"all_others":true}`, laptop...).Want(t, 200, "")
@@ -161,6 +164,7 @@ func TestRestoreAt_RepeatsRevocations(t *testing.T) {
 		wantSessionsKept(t, data, true)
 		again := startServerLater(t, data, 46*time.Second, accounts, "tenants.demo.policy.revoke_window_direct=0s") // A restore can come after any window.
 		servertest.Eventually(t, "the temporary ban has ended", func() bool { return call(again, "eve", "Groups.Join", join) == nil })
+		must(t, call(again, "fay", "Groups.Join", join))
 		info, _ := again.Call("ann", "Groups.Get", "{"+in+"}")
 		wantContains(t, "the group", info, `"history_hidden":true`)
 		if got := again.History(t, chat); got[pin] != "" || got[kept] != "kept" || got[lost] != "" {

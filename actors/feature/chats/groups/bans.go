@@ -89,6 +89,7 @@ func liftBan(tx *entity.Tx, user string) {
 		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_UNBANNED, UserId: row.UserId})
 		conversation.Bans.Delete(tx, key)
 		scheduleSanctionEnd(tx, key)
+		tx.RepeatAfterRestore(tx.Caller(), &pb.UnbanRequest{ConversationId: tx.Self().ID, UserId: user}) // An invitation also lifts a ban.
 	}
 }
 
