@@ -167,7 +167,7 @@ func personalFields(m *entity.Method) (fields []string) {
 	}
 	all := m.New().ProtoReflect().Descriptor().Fields()
 	for i := range all.Len() {
-		if name := string(all.Get(i).Name()); name != "request_id" {
+		if name := string(all.Get(i).Name()); name != "request_id" && name != "epoch" { // The kernel consumes both.
 			fields = append(fields, name)
 		}
 	}
