@@ -57,7 +57,7 @@ func FitTimes(times []int64, earliest, now int64) []int64 {
 // longestOrderedRun returns the indexes of a longest non-decreasing subsequence of the times between earliest and
 // latest. Among several, it picks one that ends earliest, which leaves the most room for later messages.
 func longestOrderedRun(times []int64, earliest, latest int64) []int {
-	var ends []int // ends[n] is the index of the lowest time that ends a subsequence of length n+1.
+	ends := make([]int, 0, len(times)) // ends[n] is the index of the lowest time that ends a subsequence of length n+1.
 	before := make([]int, len(times))
 	for i, at := range times {
 		if at < earliest || at > latest {

@@ -60,7 +60,7 @@ type Export struct {
 	files  *archive
 	parser parser
 	roster *roster
-	review *review
+	fixes  *corrections
 	done   atomic.Int64 // the bytes that the latest iteration has read
 }
 
@@ -124,7 +124,7 @@ func newExport(files *archive, opts Options) (*Export, error) {
 		e.parser, err = newSlackParser(e)
 	}
 	if err == nil {
-		e.review, err = reviewRecords(e.parser, time.Now())
+		e.fixes, err = findCorrections(e.parser, time.Now())
 	}
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func newExport(files *archive, opts Options) (*Export, error) {
 func (e *Export) Records() iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		e.done.Store(0)
-		err := e.parser.parse(e.review.apply(func(r Record) error {
+		err := e.parser.parse(e.fixes.apply(func(r Record) error {
 			if !yield(r, nil) {
 				return errStopped
 			}
