@@ -1025,6 +1025,7 @@ type FindImportedResponse struct {
 	Seqs             []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`                                          // In the order of `source_ids`. Zero for a message that was not imported.
 	MemberIds        []string               `protobuf:"bytes,2,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`                       // Those of `user_ids` who are members.
 	ImportedMessages uint64                 `protobuf:"varint,3,opt,name=imported_messages,json=importedMessages,proto3" json:"imported_messages,omitempty"` // How many messages were imported, without replies in threads.
+	Members          uint32                 `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`                                           // How many members the conversation has.
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1076,6 +1077,13 @@ func (x *FindImportedResponse) GetMemberIds() []string {
 func (x *FindImportedResponse) GetImportedMessages() uint64 {
 	if x != nil {
 		return x.ImportedMessages
+	}
+	return 0
+}
+
+func (x *FindImportedResponse) GetMembers() uint32 {
+	if x != nil {
+		return x.Members
 	}
 	return 0
 }
@@ -2387,12 +2395,13 @@ const file_actors_feature_messaging_imports_imports_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"source_ids\x18\x02 \x03(\tR\tsourceIds\x12\x19\n" +
-	"\buser_ids\x18\x03 \x03(\tR\auserIds\"v\n" +
+	"\buser_ids\x18\x03 \x03(\tR\auserIds\"\x90\x01\n" +
 	"\x14FindImportedResponse\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\x12\x1d\n" +
 	"\n" +
 	"member_ids\x18\x02 \x03(\tR\tmemberIds\x12+\n" +
-	"\x11imported_messages\x18\x03 \x01(\x04R\x10importedMessages\"s\n" +
+	"\x11imported_messages\x18\x03 \x01(\x04R\x10importedMessages\x12\x18\n" +
+	"\amembers\x18\x04 \x01(\rR\amembers\"s\n" +
 	"\x1aListImportedAuthorsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +

@@ -65,22 +65,12 @@ type Record struct {
 	Joiners []string
 }
 
-// Readers describes who could read a group in the source, besides its members.
+// Readers describes who could read a group in the source.
 type Readers struct {
-	Audience Audience
-	Former   []string // the IDs of the users who have left, or missed messages and are not added
-	Late     []string // the IDs of the members who missed messages. They are not in MemberIds.
+	IsPrivate bool     // It is false for JSON Lines, whose author is responsible for the members.
+	Former    []string // the IDs of the users who have left, or missed messages and are not added
+	Late      []string // the IDs of the members who missed messages. They are not in MemberIds.
 }
-
-// An Audience tells whether users other than a group's MemberIds could read it.
-type Audience int
-
-// The values of Audience.
-const (
-	Anyone         Audience = iota // The chat was public, or the file's author is responsible for its members.
-	UnknownMembers                 // The chat was a private group, and the export reveals only some of its members.
-	OnlyMembers                    // The chat was private, and the export lists all of its members, or it may be a one-to-one chat.
-)
 
 // A Note describes a part of an export that was not translated exactly.
 type Note struct {

@@ -251,10 +251,7 @@ func (p *slackParser) chatRecord(c *slackChat) Record {
 	if creator := p.userOf(c.Creator); slices.Contains(group.MemberIds, creator) {
 		group.OwnerId = creator
 	}
-	readers := Readers{Audience: OnlyMembers}
-	if c.list == "channels.json" && !c.IsPrivate {
-		readers.Audience = Anyone
-	}
+	readers := Readers{IsPrivate: c.list != "channels.json" || c.IsPrivate}
 	return chatRecord(group, isDirect && len(c.Members) == 2, readers)
 }
 

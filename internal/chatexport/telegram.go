@@ -195,25 +195,21 @@ func (p *telegramParser) chatRecord(c *telegramChat) Record {
 func (p *telegramParser) membersOf(c *telegramChat) (members []string, readers Readers) {
 	switch {
 	case c.isOneToOne() && c.id != "":
-		return []string{cmp.Or(c.self(), p.holder), c.peer()}, Readers{Audience: OnlyMembers}
+		return []string{cmp.Or(c.self(), p.holder), c.peer()}, Readers{IsPrivate: true}
 	case c.isOneToOne():
-		return c.members.authors, Readers{Audience: OnlyMembers}
+		return c.members.authors, Readers{IsPrivate: true}
 	case c.kind == "saved_messages": // Its authors include the senders of saved messages.
-		return []string{cmp.Or(p.holder, c.peer())}, Readers{Audience: OnlyMembers}
+		return []string{cmp.Or(p.holder, c.peer())}, Readers{IsPrivate: true}
 	case c.kind == "replies" || c.kind == "verification_codes":
-		return []string{p.holder}, Readers{Audience: OnlyMembers}
+		return []string{p.holder}, Readers{IsPrivate: true}
 	}
 	members, late, former := c.members.split(c.hidesHistory())
-	readers = Readers{Audience: UnknownMembers, Former: usersOf(former, p.roster.userOf), Late: usersOf(late, p.roster.userOf)}
+	readers = Readers{IsPrivate: true, Former: usersOf(former, p.roster.userOf), Late: usersOf(late, p.roster.userOf)}
 	switch {
 	case strings.HasPrefix(string(c.kind), "public_"):
-		readers = Readers{Audience: Anyone}
+		readers = Readers{}
 	case p.roster.userOf(p.holder) != "" && !slices.Contains(former, p.holder):
-		// The account's holder could read all of it, so no outsider is needed as the owner.
-		members = append(members, p.holder)
-		readers.Audience = OnlyMembers
-	case !c.hidesHistory() && c.kind != "private_channel": // An unknown type can be a one-to-one chat.
-		readers.Audience = OnlyMembers
+		members = append(members, p.holder) // The account's holder could read all of it.
 	}
 	return members, readers
 }

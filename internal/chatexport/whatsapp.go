@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -167,37 +166,16 @@ func (p *whatsAppParser) isOneToOne() bool {
 	return !p.members.hasGroupNotice && len(p.members.authors) <= 2 && slices.Contains(p.members.authors, norm.NFC.String(p.title))
 }
 
-// isGroup reports whether the chat cannot be a one-to-one chat. Some chats are evidently neither.
-func (p *whatsAppParser) isGroup() bool {
-	authors := p.members.authors
-	title := bareName(p.title)
-	switch {
-	case p.members.hasGroupNotice:
-		return true
-	case p.title == "":
-		return len(authors) > 2
-	}
-	return len(authors) > 1 && !slices.ContainsFunc(authors, func(author string) bool { return bareName(author) == title })
-}
-
-// bareName returns the letters and digits of a name. A file's name can lack the rest.
-func bareName(name string) string {
-	return strings.Join(strings.FieldsFunc(norm.NFC.String(name), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), "")
-}
-
 func (p *whatsAppParser) chatRecord() Record {
 	authors := p.members.authors
 	group := &pb.ImportGroupRequest{SourceId: "whatsapp:" + p.identity}
 	group.Name = cmp.Or(p.title, strings.Join(authors[:min(len(authors), maxTitleAuthors)], ", "), "WhatsApp chat")
 	constant, late, former := p.members.split()
-	readers := Readers{Audience: UnknownMembers, Former: usersOf(former, p.roster.userOf)}
-	if !p.isGroup() {
-		readers.Audience = OnlyMembers
-	}
+	readers := Readers{IsPrivate: true, Former: usersOf(former, p.roster.userOf)}
 	if p.isOneToOne() && len(authors) == 2 {
 		constant = authors
 		late = nil
-		readers = Readers{Audience: OnlyMembers}
+		readers = Readers{IsPrivate: true}
 	}
 	group.HistoryHidden = true
 	group.MemberIds = usersOf(constant, p.roster.userOf)

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -32,7 +33,7 @@ type ImportCmd struct {
 
 	Format      string   `enum:",jsonl,telegram,whatsapp,slack" default:"" placeholder:"NAME" help:"The export's format: jsonl, telegram, whatsapp or slack. Default: detect it."`
 	DryRun      bool     `name:"dry-run" help:"List the chats, the authors and what would be skipped. Needs no server."`
-	Owner       string   `placeholder:"USER" help:"Owner of the groups: an @username or a user ID. Slack and JSON Lines exports keep the owners that they name, and a private chat goes to one of its members."`
+	Owner       string   `placeholder:"USER" help:"Owner of the groups: an @username or a user ID. Slack and JSON Lines exports keep the owners that they name, and a private chat goes to one of its mapped members."`
 	User        []string `sep:"none" placeholder:"AUTHOR=USER" help:"Attribute an author's messages to an @username or a user ID. AUTHOR is an ID or a name from --dry-run. Can be repeated."`
 	UsersFile   string   `name:"users-file" placeholder:"FILE" help:"File with one AUTHOR=USER on each line."`
 	CreateUsers bool     `name:"create-users" help:"Create a user for each active, unmapped person in a Slack export. Only if your backend signs users in."`
@@ -58,7 +59,7 @@ func (ImportCmd) Help() string {
 
   kith import ChatExport_2025-03-04 --dry-run
   kith import ChatExport_2025-03-04 --owner @ann_lee --user user1001=@ann_lee --user 'Bob Stone=@bob_stone'
-  kith import 'WhatsApp Chat - Family.zip' --owner @ann_lee --time-zone Europe/Berlin
+  kith import 'WhatsApp Chat - Family.zip' --user 'Ann Lee=@ann_lee' --time-zone Europe/Berlin
   kith import slack.zip --owner @ann_lee --users-file users.txt --report skipped.jsonl
   KITH_TOKEN=$KEY kith import history.jsonl --addr https://chat.example.com
 
@@ -74,6 +75,8 @@ const (
 	importKeyTTL = 24 * time.Hour
 	// maxUsersFileBytes limits --users-file. It has room for 100,000 authors.
 	maxUsersFileBytes = 16 << 20
+	// importGCPercent favors memory over CPU time, because the command shares a machine with the server and waits for it.
+	importGCPercent = 50
 )
 
 // AfterApply implements a Kong hook that selects the installed server by default.
@@ -86,6 +89,7 @@ func (c *ImportCmd) AfterApply() error {
 
 // Run implements `kith import`.
 func (c *ImportCmd) Run() error {
+	debug.SetGCPercent(importGCPercent)
 	var in io.Reader
 	if onTerminal(os.Stdin) && onTerminal(os.Stderr) {
 		in = os.Stdin

@@ -36,8 +36,8 @@ type Options struct {
 	URL string // the server's address, such as "http://127.0.0.1:8000"
 	Key string // a server key with the scopes write and users
 
-	// Owner owns the groups of a Telegram or WhatsApp export, and any other group for which the export names no owner,
-	// unless the export shows that they could not read it.
+	// Owner owns the groups of a Telegram or WhatsApp export, and any other group for which the export names no owner.
+	// For a private chat, they must be a mapped member who was always there.
 	Owner string
 	// Users is the export's chatexport.Options.Users. An entry that matches no author causes a warning.
 	Users map[string]string
@@ -195,7 +195,7 @@ func (im *importer) openChat(ctx context.Context, r chatexport.Record) (err erro
 	if r.Group != nil {
 		im.chat.group = r.Group
 		im.chat.members = r.Group.MemberIds
-		err = im.openGroup(ctx, r.Group, r.Readers.Late)
+		err = im.openGroup(ctx, r.Group, r.Readers)
 	} else {
 		err = im.createChat(ctx, "Imports.Direct", r.Direct)
 	}
@@ -208,14 +208,14 @@ func (im *importer) openChat(ctx context.Context, r chatexport.Record) (err erro
 	return im.setLock(ctx, true)
 }
 
-func (im *importer) openGroup(ctx context.Context, req *pb.ImportGroupRequest, late []string) error {
+func (im *importer) openGroup(ctx context.Context, req *pb.ImportGroupRequest, readers chatexport.Readers) error {
 	if req.OwnerId == "" {
 		return errOwnerRequired
 	}
 	// Each copy of a group has its own source ID, so a later run finds the one that still exists.
 	sourceID, members := req.SourceId, req.MemberIds
 	for next := 2; next <= maxCopies+1; next++ {
-		isOther, err := im.holdsOtherChat(ctx, late)
+		isOther, err := im.holdsOtherChat(ctx, readers)
 		if err == nil && !isOther {
 			err = im.createGroup(ctx, req, members)
 		}
@@ -301,7 +301,7 @@ func Inspect(ctx context.Context, export *chatexport.Export, opts Options) (*Sum
 			t.showProgress()
 		default:
 			c := t.startChat(r, export.Format())
-			if c.Error == "" && r.Group != nil && r.Group.OwnerId == "" && r.Readers.Audience != chatexport.OnlyMembers {
+			if c.Error == "" && r.Group != nil && r.Group.OwnerId == "" && !r.Readers.IsPrivate {
 				t.report(Warning, "", errOwnerRequired.Reason, errOwnerRequired.Message)
 			}
 		}

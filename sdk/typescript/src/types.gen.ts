@@ -11998,6 +11998,8 @@ export interface FindImportedResponse {
   member_ids?: string[];
   /** How many messages were imported, without replies in threads. */
   imported_messages?: number;
+  /** How many members the conversation has. */
+  members?: number;
 }
 
 export interface ListImportedAuthorsRequest {

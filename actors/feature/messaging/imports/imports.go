@@ -148,7 +148,8 @@ func find(v *entity.View, req *pb.FindImportedRequest) (*pb.FindImportedResponse
 	if len(req.UserIds) > maxBatch {
 		return nil, entity.ErrTooManyItems.With("user_ids", maxBatch)
 	}
-	resp := &pb.FindImportedResponse{ImportedMessages: conversation.Of(v).GetImportState().GetOrdinal()}
+	info := conversation.Of(v)
+	resp := &pb.FindImportedResponse{ImportedMessages: info.GetImportState().GetOrdinal(), Members: info.GetMembers()}
 	for _, id := range req.UserIds {
 		if !entity.ValidUserID(id) {
 			return nil, entity.ErrInvalidUserID.With("user_ids")
