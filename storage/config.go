@@ -147,7 +147,8 @@ const (
 )
 
 // pebbleOptions returns the options for Pebble. Value separation stays off, because it triples the cost of
-// reading small rows.
+// reading small rows, and Pebble does not detect a missing value file at startup. All levels of the main store are
+// compressed: compressing only the last one saves a tenth of the CPU time, but writes a third more.
 func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 	o := &pebble.Options{
 		FS:   d.files,

@@ -41,6 +41,9 @@ type viewEpoch struct{ views atomic.Int64 }
 // rewrites every SSTable whose key range has been written to since the last purge, which in an active
 // store is nearly all of them. Commits and reads continue during the purge.
 //
+// Compacting only the deleted ranges would save little, because one user's rows are in most SSTables, and every
+// feature would have to report its deletions.
+//
 // On a nearly full disk, Purge uses smaller chunks. It returns ErrFull if the live rows of one chunk do
 // not fit.
 //

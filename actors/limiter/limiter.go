@@ -9,7 +9,7 @@
 //   - The last quarter is reserved for parties that hold little or nothing.
 //
 // This is the dynamic threshold of Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
-// Switches" (1998), applied to a hierarchy. See decision 534.
+// Switches" (1998), applied to a hierarchy.
 package limiter
 
 import (

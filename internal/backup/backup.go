@@ -63,7 +63,7 @@ type Info struct {
 	Key         keyring.ID        `json:"key,omitempty"` // the active data key of Node
 
 	UploadID string `json:"upload_id,omitempty"` // identifies the backup, and its directory in the bucket
-	Sets     []Set  `json:"sets,omitempty"`      // only in a bucket, and not for backups from version 1.0
+	Sets     []Set  `json:"sets,omitempty"`      // only in a bucket, and not in the full-copy format
 	Location string `json:"location,omitempty"`  // a path, or S3Prefix and the name; not stored
 
 	manifestKey string // where it was found in a bucket

@@ -24,7 +24,8 @@ const (
 	uploadsDir   = "kith-uploads/" // UPLOAD-ID marks an upload in progress
 	erasuresDir  = "kith-erased/"  // see SyncErasures
 
-	// Version 1.0 wrote full copies. It deletes whole directories, so it must not see backups that share files.
+	// The full-copy format has no index, and is only read. Its writers delete whole directories, so backups that
+	// share files have other prefixes.
 	fullManifestsDir = "kith-manifests/" // NAME.json
 	fullDataDir      = "kith-data/"      // UPLOAD-ID/ mirrors a backup directory
 )

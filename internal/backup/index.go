@@ -21,14 +21,14 @@ type file struct {
 	Key      string `json:"key"`  // the object, which an earlier backup may have uploaded
 	Bytes    int64  `json:"bytes"`
 	Modified int64  `json:"modified"` // in Unix nanoseconds
-	SHA256   string `json:"sha256"`   // in hex; empty in a backup from version 1.0
+	SHA256   string `json:"sha256"`   // in hex; empty in the full-copy format
 }
 
 func indexKey(uploadID string, set uint16) string {
 	return fmt.Sprintf("%s%s/%d.index", objectsDir, uploadID, set)
 }
 
-// sets returns b.Sets, or the only set of a backup from version 1.0.
+// sets returns b.Sets, or the only set of a backup in the full-copy format.
 func (b Info) sets() []Set {
 	if b.Sets == nil {
 		return []Set{{Shards: entity.AllShards, Files: b.Parts + 1, Bytes: b.Bytes}}
@@ -78,7 +78,7 @@ func (s *Bucket) readIndex(ctx context.Context, b Info, set Set) (files []file, 
 	return files, nil
 }
 
-// listFullCopy returns the files that a backup from version 1.0 still has.
+// listFullCopy returns the files that a backup in the full-copy format still has.
 func (s *Bucket) listFullCopy(ctx context.Context, b Info) (files []file, err error) {
 	dir := fullDataDir + b.UploadID + "/"
 	keys, err := s.listKeys(ctx, dir)

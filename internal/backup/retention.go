@@ -29,6 +29,7 @@ func (r Repository) NewestOf(all []Info, history string, now time.Time) (Info, b
 }
 
 // Expired returns a store's backups that exceed Keep or MaxAge. all must be sorted newest first.
+// It ignores other stores, so an empty server that is started by mistake cannot expire the real backups.
 //
 // It always keeps the newest undamaged backup, and the newest backup with no lost files. Keep ignores named backups.
 // onPeer is the time of the newest backup held only by another node, or zero. That backup is assumed to be

@@ -74,6 +74,7 @@ const RehearsalNote = "This is a rehearsal copy. It sends no notifications or we
 
 // IsRehearsal reports whether dir is a test copy created by `kith restore --rehearsal`. It returns false
 // for an unreadable directory, which is safe because no server can start there.
+// The mark is a file, because a flag could be forgotten at a later start.
 func IsRehearsal(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, RehearsalFile))
 	return err == nil

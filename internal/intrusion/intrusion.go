@@ -1,7 +1,7 @@
 // Package intrusion logs and counts security events, and raises an alert when they suggest an attack.
 //
 // Each node evaluates the events that it sees, in memory. The console and the Prometheus rules in
-// internal/monitor/alerts.yml report the same alerts, so the thresholds exist only here (decision 587).
+// internal/monitor/alerts.yml report the same alerts, so the thresholds exist only here.
 package intrusion
 
 import (
@@ -29,7 +29,7 @@ var Enabled = policy.NewBool("intrusion_detection", false, policy.Setting[bool]{
 // A Kind is the type of a security event. Its value appears in logs and metrics.
 type Kind string
 
-// The kinds of events. docs/intrusion-detection.md describes them.
+// The kinds of events. docs/monitor.md describes them.
 const (
 	SignedIn       Kind = "signed_in"
 	PasswordFailed Kind = "password_failed"

@@ -243,7 +243,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Nodes have different tenants, policies, keys or assistants. Run kith cluster status to find the mismatched node."}
 
-  # The server evaluates the thresholds, which are policy keys. See docs/intrusion-detection.md.
+  # The server evaluates the thresholds, which are policy keys. See docs/monitor.md.
   - name: kith-security
     rules:
       - alert: KithCredentialStuffing

@@ -200,6 +200,7 @@ func (n *Node) stageBackup(ctx context.Context, b *backup.Info, publish func(tem
 
 // backUpKeys adds the key fingerprints to a backup, and to an encrypted one also the keyring and the signing keys.
 // The keyring matches the checkpoint, because a rotation changes it only while holding backups.running.
+// A separate copy of the encrypted signing keys would not do, because a rotation makes it unreadable.
 func (n *Node) backUpKeys(dir string) error {
 	if _, err := datadir.CopyFingerprints(n.Config.DataDir, dir); err != nil || n.Config.Keyring == nil {
 		return err
@@ -306,7 +307,8 @@ func (n *Node) copyAll(ctx context.Context, dir string) (done httpapi.BackupFile
 }
 
 // copyObjects copies the objects that the checkpoint in dir references to dir/files/objects. It excludes
-// newer uploads, which a restore would leave orphaned and out of reach of erasure.
+// newer uploads, which a restore would leave orphaned and out of reach of erasure. A missing object is only
+// reported, because otherwise no later backup could succeed.
 func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.BackupFiles, err error) {
 	mirror, err := objects.NewMirror(filepath.Join(n.Config.FilesDir(), datadir.Objects), filepath.Join(dir, datadir.Files, datadir.Objects))
 	if err != nil {

@@ -207,6 +207,7 @@ func (n *Node) reloadHolders(cfg config.Config) {
 }
 
 // rewrap splits a new root key among the holders that are in the configuration file now, and starts a rotation.
+// The request cannot name holders, because it could then make the server run any command.
 func (o Operator) rewrap(operator string, _ struct{}) (none httpapi.EncryptionStatus, err error) {
 	if o.DB.Keys() == nil {
 		return none, errStoreNotEncrypted

@@ -20,7 +20,8 @@ import (
 const minUnlockPause, maxUnlockPause = 100 * time.Millisecond, 10 * time.Second
 
 // AwaitKeyring is like cfg.UnlockOrCreate, but while too few key holders answer, it retries until ctx is done.
-// Meanwhile it writes nothing, and /readyz names the holders that have failed.
+// Meanwhile it writes nothing, and /readyz names the holders that have failed. /healthz fails too: after a passed
+// startup probe, a liveness probe could interrupt the snapshot download that may follow.
 func AwaitKeyring(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
 	err := cfg.UnlockOrCreate(ctx)

@@ -1,6 +1,7 @@
 // Package cryptfs is an encrypting file system for Pebble. Each file is a header followed by AES-256-CTR
 // ciphertext (NIST SP 800-38A), under a key of its own. It hides content, but does not authenticate it: Pebble's
-// checksums detect damage, not forgery.
+// checksums detect damage, not forgery. Encrypting below Pebble also covers row keys, and keeps compression.
+// Encrypting values instead would nearly double the size of the tables.
 //
 // Three rules make it safe:
 //

@@ -38,7 +38,8 @@ const (
 )
 
 // saltSource is the system's generator. The Raft simulation replaces rand.Reader with a seeded stream, which
-// Pebble's background goroutines must not consume.
+// Pebble's background goroutines must not consume. No simulated outcome depends on keys or salts, so there is no
+// option to seed them.
 var saltSource = rand.Reader
 
 func newHeader(key keyring.Key) (h header, block cipher.Block) {

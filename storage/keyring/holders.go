@@ -91,7 +91,8 @@ func decodeKey(text []byte) []byte {
 }
 
 // A commandHolder is a program and its arguments. It is run with "wrap" or "unwrap" appended, and converts
-// its standard input to its standard output.
+// its standard input to its standard output. Cloud key services are reached through their own CLIs, so the
+// server links none of their SDKs.
 type commandHolder []string
 
 // commandWaitDelay is how long a command's child processes may keep its output open after it has ended.

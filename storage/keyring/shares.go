@@ -42,6 +42,7 @@ func (e *LockedError) Error() string {
 
 // sharing is a root key that is split with Shamir's secret sharing over Ristretto255. Feldman's commitment
 // verifies each share, because a wrong share would otherwise yield a wrong key without an error.
+// A single key file is a sharing of 1 of 1, so all setups use the same code.
 type sharing struct {
 	Commitment [][]byte       `json:"commitment"` // its length is the threshold
 	Shares     []wrappedShare `json:"shares"`     // the share at index i has the ID i+1

@@ -23,6 +23,8 @@ const (
 var ErrCorrupt = errors.New("object content does not match its hash")
 
 // A Key encrypts one object and the upload that it is made from. An empty Key stands for plaintext.
+// It is random and stored only in the object's row, so buckets, peers and backups handle only ciphertext, and a
+// key rotation rewrites no object.
 type Key []byte
 
 // NewKey returns a random Key.

@@ -1,4 +1,4 @@
-# See deploy/README.md for setup instructions.
+# See docs/install.md for setup instructions, and deploy/README.md for common tasks.
 
 # The image from make release, in your registry.
 image: kith:latest
