@@ -7,7 +7,8 @@ import (
 	"kith/actors/policy"
 )
 
-// The quotas that a Meter enforces. They are approximate, because each node counts in memory (decision 463).
+// The quotas that a Meter enforces. They are approximate, because each node counts in memory.
+// The host counts messages from each Step's outcome, which covers every transport and feature, and skips retries.
 var (
 	MessagesPerDay = policy.NewInt("tenant_messages_per_day", 0, policy.Setting[int]{Unit: "messages", Min: 0, Max: 1 << 40,
 		About: "limits the messages that all users, bots and server keys send per day (UTC). Zero means no limit."})

@@ -2,7 +2,7 @@
 //
 // Tenants change while the server runs, so components look them up in the Registry on each use, and must
 // handle a tenant that no longer exists. A component keeps its own per-tenant state in a Slot instead of a
-// map, so that an idle tenant costs it nothing and a removed tenant leaves nothing behind (decision 357).
+// map, so that an idle tenant costs it nothing and a removed tenant leaves nothing behind.
 package tenancy
 
 import (

@@ -28,7 +28,7 @@ const (
 	maxPostSendTimeout    = headerTimeout
 )
 
-// A Callback configures an endpoint that receives messages in Easemob's format. See docs/callbacks.md.
+// A Callback configures an endpoint that receives messages in Easemob's format. See docs/easemob.md.
 type Callback struct {
 	// Kind is PreSend or PostSend.
 	Kind string `toml:"kind"`

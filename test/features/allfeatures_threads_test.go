@@ -3,7 +3,7 @@ package features_test
 import "kith/actors/sim"
 
 // threadExceptions lists every intended difference between a message in a group and a reply in one of its threads.
-// TestScripts fails on any other. docs/threads.md describes those that users can notice.
+// TestScripts fails on any other. docs/chats.md describes those that users can notice.
 var threadExceptions = []sim.ThreadException{{
 	Methods: "*", Differences: "adds:ThreadChanged adds:Commented adds:AccessChanged",
 	Why: "These signals keep a thread's reply count and its subscribers up to date.",

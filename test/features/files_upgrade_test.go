@@ -13,7 +13,8 @@ import (
 	"kith/actors/user"
 )
 
-// oldFiles writes rows as version 1.0 left them: a user's unfinished upload, and an unfinished encrypted file.
+// oldFiles writes rows in the stored format in which uploads do not count toward the tenant's quota: a user's
+// unfinished upload, and an unfinished encrypted file.
 var oldFiles = entity.Feature{Name: "old files", Parts: []entity.Part{
 	entity.Before(func(tx *entity.Tx, _ *pb.FileCopiedRequest) error {
 		user.Files.Put(tx, pb.OwnFileKey{Id: 1}, &pb.OwnFile{Length: 100_000, At: tx.Now().UnixMilli(), Due: 1})

@@ -67,7 +67,8 @@ func (a *app) refresh() error {
 }
 
 // duePlan returns the plan that the app should have. Once an app has had a checkout, it keeps a plan with a
-// price only while it pays.
+// price only while it pays. The plan follows the provider's state instead of a timer, so that an outage
+// downgrades no app.
 func (a *app) duePlan() string {
 	switch {
 	case premium.IsPaid(a.row.Billing):

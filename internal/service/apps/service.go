@@ -3,7 +3,7 @@
 //
 // An app's row is written before its tenant is created, and removing the row queues the tenant's deletion.
 // A crash can therefore leave a row without a tenant, which is cleaned up when it is next read, but never a
-// tenant without an owner.
+// tenant without an owner. The two cannot change together, because a tell cannot cross tenants.
 package apps
 
 import (

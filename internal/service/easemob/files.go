@@ -33,6 +33,8 @@ var (
 )
 
 // adminCaller returns the request's server key acting as the app's own account, which owns all uploads.
+// Easemob uploads a file before its sender is known. With an ordinary account as the owner, expiry, scanning
+// and reference counts need no special case, but one entity handles all of an app's uploads.
 func (r *request) adminCaller() entity.Caller {
 	return entity.KeyCaller(r.x.Caller.Tenant, r.x.Caller.Key(), entity.AdminID)
 }

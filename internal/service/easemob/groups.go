@@ -253,6 +253,7 @@ func (g *groupChat) unban(user string) error {
 	return runAsTenant(g.r, &pb.UnbanRequest{ConversationId: g.id, UserId: user})
 }
 
+// mutes reads all members, so that groups need no index of their muted members.
 func (g *groupChat) mutes() ([]chatMute, error) {
 	all, _, err := collectPages("", maxCollectedItems, func(cursor string, limit uint32) (mutes []chatMute, next string, err error) {
 		page, err := asTenant[*pb.GroupMembersResponse](g.r, &pb.GroupMembersRequest{ConversationId: g.id, Cursor: cursor, Limit: limit})

@@ -100,7 +100,8 @@ func downloadHistory(r *request) (any, error) {
 	return nil, nil
 }
 
-// A historyFile streams one hour of an app's messages from the logs of its conversations.
+// A historyFile streams one hour of an app's messages from the logs of its conversations. A stored file
+// would outlive revocation and erasure, and an index by hour would add a write to every send.
 type historyFile struct {
 	x        httpapi.Exchange // a copy, because the stream outlives the handler
 	hour     time.Time

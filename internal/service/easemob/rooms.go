@@ -24,7 +24,8 @@ func roomRoutes() []route {
 		route{pattern: "GET chatrooms", serve: listRooms})
 }
 
-// createRoom ignores the request's members, because a room has only its connected occupants.
+// createRoom ignores the request's members, because a room has only its connected occupants. Storing members
+// would add a write to entering a room.
 func createRoom(r *request) (any, error) {
 	s, err := decodeChatSettings(r)
 	if err != nil {

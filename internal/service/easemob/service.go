@@ -1,7 +1,8 @@
 // Package easemob serves a subset of Easemob's REST API under /{org}/{app}. See docs/easemob.md.
 //
 // It only translates, and stores nothing. Each endpoint calls native methods with the app's server key, so
-// the same scopes, audit log and rules apply. A request takes these steps:
+// the same scopes, audit log and rules apply. An endpoint that makes several calls is not atomic. A request
+// takes these steps:
 //
 //	routes.go    the path selects the app and a handler
 //	token.go     the app token selects a server key

@@ -87,7 +87,8 @@ func (r *request) signAppToken(keyHash []byte, expires int64) string {
 }
 
 // authenticate accepts an app token, or a server key itself. It looks the key up every time, so a token stops
-// working as soon as its key does.
+// working as soon as its key does. Easemob's dynamic tokens (dt-) are not accepted, because one signature can
+// fit two users.
 func (r *request) authenticate() error {
 	scheme, token, _ := strings.Cut(r.x.Header("Authorization"), " ")
 	token = strings.TrimSpace(token)
@@ -168,7 +169,8 @@ func (r *request) grantByAppToken(p tokenParams) (any, error) {
 	return userTokenResponse(issued.AccessToken, req, u)
 }
 
-// userTokenRequest gives each token a new device, unless the backend names one (decision 452).
+// userTokenRequest gives each token a new device, unless the backend names one. With one shared device ID,
+// installations would overwrite each other's push registration and sign each other out.
 func (r *request) userTokenRequest(p tokenParams) *pb.UserTokenRequest {
 	limit := number(entity.TokenMaxTTL.Of(r.tenant.Policy).Seconds())
 	return &pb.UserTokenRequest{UserId: userID(p.Username), DeviceId: cmp.Or(p.DeviceID, rand.Text()), ExpiresIn: uint32(min(p.TTL, limit))}

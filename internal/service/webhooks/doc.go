@@ -9,7 +9,7 @@
 // An endpoint may be slow or down for days. So each tenant has its own queue, queues are served
 // round robin, and a circuit breaker limits the attempts at a failing endpoint.
 //
-// Callbacks are further endpoints, which use Easemob's format (see docs/callbacks.md). Each has its own
+// Callbacks are further endpoints, which use Easemob's format (see docs/easemob.md). Each has its own
 // queue and circuit breaker.
 //
 // URLs, responses and events may contain secrets, and are never logged.

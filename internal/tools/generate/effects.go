@@ -16,7 +16,11 @@ import (
 
 // effects lists a method's events, errors and limits for the API reference. Effects of method-specific
 // code are found by static analysis. Effects of shared code are taken from the test scripts, because most
-// of its statically reachable effects never occur for a given method.
+// of its statically reachable effects never occur for a given method. Sign-in methods have no scripts,
+// so they list everything reachable within their service.
+//
+// Hand-written lists would be outdated, because other features add effects through hooks. The analysis
+// ignores conditions, so a method can list an error that it never returns.
 type effects struct {
 	Events []string `json:"events,omitempty"` // emitted by the call itself
 	Later  []string `json:"later,omitempty"`  // emitted by the call's tells

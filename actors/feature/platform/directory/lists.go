@@ -170,6 +170,7 @@ func describeConversation(v *entity.View, _ *pb.DescribeConversationRequest) (*p
 	return item, nil
 }
 
+// scanConversations reads the store's keys, because direct conversations have no rows in the directory.
 func scanConversations(v *entity.View, req *pb.ScanConversationsRequest) (*pb.ScanConversationsResponse, error) {
 	ids, next := v.ScanSiblings(int(min(cmp.Or(req.Limit, maxScanned), maxScanned)))
 	return &pb.ScanConversationsResponse{ConversationIds: ids, Next: next}, nil

@@ -19,7 +19,7 @@ var (
 
 const (
 	// reservationTTL frees the place of a creation that was interrupted, for example by a crash. A successful
-	// creation settles its reservation within seconds.
+	// creation settles its reservation within seconds. If its tell takes longer, the quota can be exceeded.
 	reservationTTL = time.Minute
 	// maxReservations limits concurrent creations, and keeps their row below 20 KB.
 	maxReservations = 1000
@@ -44,7 +44,8 @@ func (q quota) key() pb.QuotaReservationsKey {
 	return pb.QuotaReservationsKey{List: uint32(q.lists[0])}
 }
 
-// admit reserves a place for a new entity, if the tenant has a quota.
+// admit reserves a place for a new entity, if the tenant has a quota. A plain ask would let concurrent creations
+// all see the same free place. The reservation costs one more commit, on one entity per tenant.
 func admit(tx *entity.Tx, list pb.DirectoryItem_List, number uint64) (reserved bool, err error) {
 	if quotaOf(list).limit.Of(tx) == 0 {
 		return false, nil

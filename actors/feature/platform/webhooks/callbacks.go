@@ -15,7 +15,8 @@ import (
 const maxCallbackRecipients = 200
 
 // callbackConsumer declares the consumer of one post-send callback. Each callback has its own, so that a
-// failing endpoint neither delays the others nor causes duplicates for them.
+// failing endpoint neither delays the others nor causes duplicates for them. The outbox is then the backlog,
+// and no message is copied. The IDs are few and reused, because every commit stores each consumer's position.
 func callbackConsumer(id string) entity.Part {
 	return entity.ConsumedBy(entity.Consumer{Name: "callback" + id, Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}}})
 }
