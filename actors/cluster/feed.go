@@ -19,6 +19,9 @@ import (
 // which then sends the gateway's part of each log entry and answers its reads. Presence and reads share the
 // stream, so a node always knows a user before it reads that user's positions, and no event falls between
 // the two.
+//
+// Events are filtered by their named recipients, so every gateway gets those of large conversations. Subscriptions
+// per channel would be a second copy of the sessions' state.
 
 // maxFeedBytes limits a feed's send queue. A gateway that falls further behind resumes from the Raft log.
 const maxFeedBytes = 128 << 20

@@ -15,6 +15,7 @@ import (
 // to every node. A stream starts with a full list, so a receiver needs no history.
 //
 // In each other set, only the node that feeds the process learns of its users, because that node selects their events.
+// Subscribing by conversation instead would need about as many entries, at 50 chats per user.
 
 // presenceBatchSize limits the entries per batch of the full list.
 const presenceBatchSize = 4096

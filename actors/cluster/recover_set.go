@@ -13,7 +13,8 @@ import (
 
 // One of several replica sets is recovered in place, and keeps the cluster's ID. Its log index, term and revision skip
 // to the next entity.Generation. To the other sets, it is then a set whose feed cannot resume, so they make their
-// clients reconnect. Positions and sync tokens from the old generation are rejected.
+// clients reconnect. Positions and sync tokens from the old generation are rejected. The store's incarnation cannot
+// mark the recovery, because it is also the cluster's ID.
 
 const describeSetRPC = "describe_set"
 

@@ -14,6 +14,7 @@ import (
 
 // A backup of several replica sets is restored onto one node for each set. The node of set 0 creates a new cluster,
 // in which the other sets have no members yet. Each other node then joins it as the first member of its own set.
+// The cluster's ID is not derived from the backup, because clients must notice a second restore of the same backup.
 
 // PrepareRestoredSet makes the store of one restored replica set part of a cluster. backup identifies the backup,
 // and must be the same for all sets. Unless the store is that of set 0, it retries until it has joined or ctx is done.

@@ -17,7 +17,8 @@ import (
 const rpcTimeout = 30 * time.Second
 
 // AtLeader registers an RPC and returns a function that any node can call to run do on the leader.
-// Requests and responses are encoded as JSON. The name must be unique.
+// Requests and responses are encoded as JSON, so that other packages can add a rare call without a schema. The name
+// must be unique.
 func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(Req) (Resp, error) {
 	return atLeader(n, name, func(q Req) (a Resp, err error) {
 		if h := n.Leading(); h != nil {

@@ -14,6 +14,8 @@ import (
 // former leader from arriving after its successor's, when its inbox row may be gone:
 //   - The receiver closes the earlier streams for the same shards when it accepts a new one.
 //   - The sender confirms that it is still the leader after the stream is accepted, and before it sends.
+//
+// Storing each sender's term instead would cost a write, and would have to survive splits.
 
 // maxQueuedTells limits the tells and results that wait for one stream. At the limit, all are retried later.
 const maxQueuedTells = 64 << 10

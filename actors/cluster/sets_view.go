@@ -19,6 +19,7 @@ const maxCachedPages = 32
 // ClusterView returns a view of the rows of all replica sets, for exports and operator tools. The node's own
 // shards and its node rows come from one snapshot. Other shards are read remotely, at different instants after
 // this call, and a read fails if their set is unavailable. The view is not safe for concurrent use.
+// Running each tool on every set would be faster, but every tool would then have to merge results.
 func (n *Node) ClusterView() entity.Snapshot {
 	local := n.DB.Snapshot()
 	if o := n.Ownership(); o.Map != 0 {

@@ -29,7 +29,8 @@ func (r *Registry) WithLoopCheck(report func(stack string)) *Registry {
 }
 
 // checkLoop reports a loop if the current branch has just asked, and has asked from the same call stack
-// before. Unlike a limit on round trips, this needs only two items to find a loop.
+// before. Unlike a limit on round trips, this needs only two items to find a loop. It misses a loop that no
+// test runs with two items, and does not cover the host or the services.
 func (v *View) checkLoop() {
 	if v.reg.reportLoop == nil || !v.state().branch.asked {
 		return

@@ -8,7 +8,8 @@ import (
 
 // Each calls fn for every item, and returns the results in the order of items. The asks that the calls
 // make are sent in shared batches, so the number of round trips does not depend on the number of items.
-// On a single store, a query runs Each as a plain loop.
+// On a single store, a query runs Each as a plain loop. On several, the calls are coroutines that advance in
+// lockstep, at the pace of the slowest store. Futures would change every function between a handler and its asks.
 //
 // The calls never run in parallel, but they may interleave at each ask. fn must therefore not depend on
 // the other calls. In a command, fn must not write rows, emit events, send tells or spend quotas.

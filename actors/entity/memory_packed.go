@@ -6,7 +6,7 @@ import (
 )
 
 // packedRows caches the rows of an idle entity in one allocation without pointers. They take a tenth of the memory
-// of decoded rows, and the garbage collector skips them (kith load day --users 5000, decision 544).
+// of decoded rows, and the garbage collector skips them (kith load day --users 5000).
 //
 // Each row is a key's size, a value's size, the key without the entity's address, and the value.
 type packedRows []byte

@@ -14,7 +14,8 @@ import (
 const MaxPageBytes = 96 << 10
 
 // EncodedSize returns a message's protobuf size plus the overhead of escaping those bytes in JSON. Most
-// tag and length bytes count as escaped, which approximates the cost of JSON field names.
+// tag and length bytes count as escaped, which approximates the cost of JSON field names. The protobuf size
+// alone is not enough: a control character takes six bytes in JSON, so one message could make every sync exceed a frame.
 func EncodedSize(m Message) int {
 	if e, ok := m.(*pb.Event); ok { // The body is already encoded.
 		return e.SizeVT() + escapes(e.Body)

@@ -68,7 +68,8 @@ func Name(t Tenant, username string) Ref {
 func TenantRef(t Tenant) Ref { return Name(t, "server keys") }
 
 // UserNumber returns a user's number: a 52-bit hash of their subject. The user's row stores the subject,
-// so that a colliding subject is rejected.
+// so that a colliding subject is rejected. The chance of any collision in a tenant is 1 in 9,000 for a million
+// users, and 1 in 90 for ten million. Unlike a conversation's number, it needs no Secret, because it grants no access.
 func UserNumber(t Tenant, subject string) uint64 {
 	n := hashNumber("user", t, subject)
 	switch {

@@ -87,7 +87,7 @@
 //   - An event carries the data that a client needs to update its screen. Use class HISTORY for
 //     messages, CHANGE for changes that rows also hold, and SIGNAL for events that may be lost.
 //   - Set webhook: true to deliver an event to the tenant's webhook, and list it in
-//     docs/webhooks.md. PollVoted would arrive as "poll.voted".
+//     docs/backend.md. PollVoted would arrive as "poll.voted".
 //   - For rows with a TTL, name their time field and the policy key: retention: WITH_ENTITY at:
 //     "connected_at" keep: "device_ttl". The kernel deletes expired rows.
 //   - Refer to users by member number. Erasure unlinks the number from the user.
@@ -391,7 +391,7 @@
 //	internal/service                    any I/O, such as requests to other servers
 //	internal/server, internal/config    starting, reloading, stopping and configuring that service
 //	web/src/AREA                        the web client's screens
-//	docs/decisions                      the reasons for a change to shared code
+//	docs/design.md                      a reason that spans packages
 //
 // `make feature` does not check the `trials` table, so also run `make clients`.
 //

@@ -62,7 +62,8 @@ const (
 )
 
 // Take returns the next group, in the order of the Steps within each shard, or nil if the
-// queues are empty. Only one goroutine may call Take and Sync.
+// queues are empty. Only one goroutine may call Take and Sync. It never waits for a group to fill: a delay of
+// 2 ms saves nothing at peak load, triples the latency, and slows every chain of tells.
 func (c *Core) Take() *Group {
 	dirty := c.dirty.Swap(0)
 	if dirty == 0 {

@@ -27,7 +27,8 @@ type Consumer interface {
 }
 
 // consumerSet holds the consumers of a Core. The committer writes the events they want to the
-// journal. Each consumer reads it independently, so a slow one delays no other.
+// journal. Each consumer reads it independently, so a slow one delays no other. The journal has one row per commit,
+// without text, because a row per event and consumer would multiply the cost of a message.
 type consumerSet struct {
 	core   *Core
 	byName map[string]*consumerRunner // does not change after the start

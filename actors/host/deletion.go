@@ -14,8 +14,7 @@ import (
 )
 
 // A tenant is deleted by the commit that marks its registry row as DELETING. That row is the only state of
-// the deletion, so a restart, a new leader and a restored store all resume it in the same way (decision
-// 359).
+// the deletion, so a restart, a new leader and a restored store all resume it in the same way.
 
 // Deletions is an immutable snapshot of the deleted tenants. A tenant that is merely not served is not
 // deleted, and keeps its data.

@@ -8,7 +8,8 @@ import (
 )
 
 // lastWrites tracks the revision of each entity's last write, so that a sync or a badge count can skip the chats that
-// have not changed. For an entity that it has forgotten, it returns an upper bound.
+// have not changed. For an entity that it has forgotten, it returns an upper bound. A fixed table of shared slots would
+// be overwritten within minutes under load, and every sync would then read every chat.
 type lastWrites struct {
 	generationSize int // entities per generation of a stripe
 	stripes        [lastWriteStripes]lastWriteStripe

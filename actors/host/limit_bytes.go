@@ -16,7 +16,7 @@ import (
 )
 
 // Daily storage budgets keep one account or tenant from filling the disk that all tenants share.
-// Every Step runs on the leader, which counts the bytes in memory (decision 337).
+// Every Step runs on the leader, which counts the bytes in memory.
 
 var (
 	accountWriteBytes = policy.NewInt("account_daily_write_bytes", 16<<20, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
@@ -46,7 +46,7 @@ const (
 	// ownerReserveDivisor reserves a quarter of an account's budgets for the user, whatever their bots write.
 	ownerReserveDivisor = 4
 	// headroomShares limits a tenant's daily writes to a quarter of the disk's headroom. As the disk fills, the
-	// tenants and accounts that have written the most are therefore refused first (decision 523).
+	// tenants and accounts that have written the most are therefore refused first.
 	headroomShares = 4
 	// minTenantBytes is the write budget that a tenant keeps on a disk without headroom: 25,000 short messages.
 	minTenantBytes = 4 << 20

@@ -3,7 +3,7 @@ package host
 import "kith/actors/entity"
 
 // An account that is over budget can still store a little with each method that is BudgetExempt, so that it can
-// delete, block, report and sign in. This file bounds that grace (decision 338).
+// delete, block, report and sign in. This file bounds that grace.
 
 const (
 	// graceBytes is the grace of each method: over a thousand deletions or blocks. It is per method so that a

@@ -208,7 +208,8 @@ func (s *sweeper) next() (done bool, _ error) {
 }
 
 // sweepInboxes scans the store once per startup, and deletes inbox rows whose tells have left the outbox.
-// The job that normally deletes them exists only in memory, so a crash or a restore loses it.
+// The job that normally deletes them exists only in memory, so a crash or a restore loses it. A leftover row
+// shows that two entities were in contact. A durable job would add two writes and an fsync to every tell.
 func (s *sweeper) sweepInboxes() error {
 	if s.inboxScan.Done {
 		return nil

@@ -70,7 +70,8 @@ func (c *Core) BeginTimers() { c.timers.paused.Store(false) }
 
 // FireOverdue fires due timers without waiting for the next Tick. It reports whether any timer due by at
 // has yet to take effect. It ignores failing and unreadable timers, because waiting for them would not
-// help.
+// help. A server calls it before it accepts clients, because filtering expired messages in each query would miss
+// their forwarded copies, pins and files.
 func (c *Core) FireOverdue(at time.Time) (left bool) {
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)

@@ -50,8 +50,8 @@ func (w *world) recordEvents(events []*entity.Event) {
 	for _, f := range w.consumers {
 		for _, e := range events {
 			if w.reg.Consumer(f.name).Consumes(e.JournalEntry()) {
-				// An erased user's ID was reused. Consumers cannot tell the two logs apart; see decision
-				// 148.
+				// An erased user's ID was reused. Consumers cannot tell the two logs apart. Continuing from the
+				// old seq would fix that, but would show the new user how active the erased one was.
 				if old := f.wanted[e.Ref]; len(old) > 0 && e.Ref.Kind == pb.Kind_USER && e.Seq <= old[len(old)-1] {
 					f.handled[e.Ref] = max(f.handled[e.Ref], old[len(old)-1])
 				}

@@ -135,7 +135,7 @@ func (t *conversationModel) allExpired(user string, after, through uint64) bool 
 // newest returns the last message that a user may read, or 0 if there is none.
 func (t *conversationModel) newest(user string) (last uint64) {
 	if t.hasPosts() && !t.isMember(user) {
-		return 0 // A former follower must fetch each post like any non-member (decision 291).
+		return 0 // A former follower must fetch each post like any non-member.
 	}
 	for seq, s := range t.messages {
 		if t.mayRead(user, seq) && !t.needsStub(seq) && !s.content.GetCustom().GetQuiet() {
