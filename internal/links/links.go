@@ -49,6 +49,7 @@ func FindURL(text string) (link Link, found bool) {
 
 // FindAll returns the links in text, in order. Besides those of FindURL, it finds email addresses, and URLs
 // that start with an IPv4 address or with a host that has a real top-level domain.
+// Bots expect these, as in Telegram. Public pages use FindURL, so that they link only what requires SEND_LINKS.
 func FindAll(text string) (all []Link) {
 	candidates := append(findEach(text, FindURL), findEach(text, findBare)...)
 	slices.SortStableFunc(candidates, func(a, b Link) int { return cmp.Compare(a.From, b.From) })

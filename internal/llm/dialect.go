@@ -41,6 +41,7 @@ var errorKeywords = []string{
 // postChat sends a chat request, and returns the response and the request's size in bytes. While the model
 // is loading, it retries until ctx is done. If the server rejects a parameter, it retries once per
 // parameter with a different dialect, and remembers the dialect that succeeds.
+// The error must name the parameter: retrying on every 400 could switch to a token limit that the server ignores.
 func (c *Client) postChat(ctx context.Context, req Request) (*http.Response, int, error) {
 	known, changed := dialect(c.dialect.Load()), dialect(0)
 	for {

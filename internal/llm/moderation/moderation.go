@@ -4,6 +4,8 @@
 // Each text is checked by the tenant's rules, then by its moderation endpoint, and then by its webhook.
 // Moderation fails closed: any response other than a clear verdict is treated as an outage. Errors and
 // verdicts never contain the text.
+//
+// Rules stop simple evasion, such as separators and lookalike letters, but not paraphrasing.
 package moderation
 
 import (

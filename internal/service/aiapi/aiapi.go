@@ -5,6 +5,11 @@
 // entity admits and records it (admission.go), and both question and answer are moderated
 // (chat.go). No message is stored. The model sees Kith's data only if the request enables Kith's
 // tools, which read through Assistants.Read within the user's grants (tools.go).
+// The user's token can read all of their chats, but giving the tools that access would send those
+// chats to the provider without consent.
+//
+// An answer lasts only as long as its request and is never retried, because the protocol cannot
+// resume a response.
 //
 // Questions and answers are never logged.
 package aiapi

@@ -22,6 +22,7 @@ import (
 )
 
 // A token is "<bot number>:<secret>". The secret is base64url, and starts with the tenant's number.
+// Any node can therefore find the bot without an index of tokens.
 const (
 	secretChars = 35 // Some libraries require exactly this length.
 	tenantChars = 6  // The remaining characters hold 174 random bits.
@@ -66,7 +67,8 @@ const (
 )
 
 // authenticate checks the {token} in the path, and applies the bot's request rate limit. It reads the bot's
-// row every time, so rotation, deletion and suspension take effect at once.
+// row every time, so rotation, deletion and suspension take effect at once, with no cache to invalidate across
+// nodes. On a follower, that read costs a round trip to the leader.
 func (s *Service) authenticate(x *httpapi.Exchange) (*request, error) {
 	key, ok := parseToken(x.PathValue("token"))
 	if !ok {

@@ -99,6 +99,8 @@ func (r *request) storeFile(owner entity.Caller, kind mediaKind, file *upload) (
 }
 
 // reuseFile resolves a file_id. It takes the duration, poster and tags from the file's message.
+// That message becomes the file_source, so the new message is tracked like a forwarded copy, and deletion, timers
+// and content protection need no rules of their own.
 func (r *request) reuseFile(kind mediaKind, text string) (attachment, error) {
 	id, err := r.parseFileID(text)
 	switch {

@@ -14,6 +14,8 @@ import (
 
 // An inline query can involve three nodes: one where the user waits, one that delivers the update, and one
 // that receives the answer. Signals carry the query and the answer to all of them.
+// The results return in the HTTP response, not through the user's sessions, because 50 results can overflow a send
+// queue, and only one device needs them.
 
 // InlineQuery is https://core.telegram.org/bots/api#inlinequery.
 type InlineQuery struct {

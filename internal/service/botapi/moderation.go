@@ -7,12 +7,12 @@ import (
 	"kith/actors/pb"
 )
 
-// removalBan is the length of the ban with which unbanChatMember removes a member, because Kith has no
-// removal without a ban. The ban is lifted at once, and expires by itself if that fails.
+// removalBan is the length of the ban with which unbanChatMember removes a member. The ban is lifted
+// at once, and expires by itself if that fails.
 const removalBan = 5 * time.Minute
 
-// banParams omits revoke_messages, which Telegram also ignores in supergroups and channels. It does not
-// mean that the user's messages are deleted for others.
+// banParams omits revoke_messages, which Telegram also ignores in supergroups and channels. Mapping it to
+// delete_messages would destroy history that the same bot preserves in Telegram.
 type banParams struct {
 	memberParams
 	UntilDate int64 `json:"until_date"`

@@ -29,6 +29,7 @@ type result struct {
 //
 // Each result is encrypted with a key that is derived from the original message and not stored. Once the
 // message is edited or deleted, its entry can no longer be decrypted, so the cache needs no invalidation.
+// Anyone who can read the process's memory can still test guesses of the original.
 type cache struct {
 	secret entity.Secret // random, per process
 

@@ -1,9 +1,11 @@
 // Package translate translates messages and transcribes voice messages through external providers,
 // per reader.
 //
-// A client identifies a message and never sends its text. The translations feature checks consent,
-// read access and permission to send the message out. The check runs before anything is sent, after
-// any wait for a slot, and before the result is returned.
+// A client identifies a message and never sends its text. A method that accepted any text would be a
+// free translation service, and could not reject protected content.
+//
+// The translations feature checks consent, read access and permission to send the message out. The
+// check runs before anything is sent, after any wait for a slot, and before the result is returned.
 //
 // A provider receives only the text and target language, or the recording. Its response is
 // size-limited plain text, moderated like an assistant's answer. A model has no tools and sees no

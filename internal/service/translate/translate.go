@@ -145,6 +145,9 @@ type flight struct {
 //     would tell the author that the message has been read.
 //   - Results are cached per message, not per text. Otherwise a user could translate a guessed text to
 //     learn whether anyone else has sent it.
+//
+// A cache hit is still detectable while the translator is down, or by a user who holds all other slots and sees
+// one released at once.
 func (v *request) sharedTranslation(original *pb.OriginalResponse, language string) (result, error) {
 	end, err := v.acquireSlot(&v.translating)
 	if err != nil {

@@ -134,7 +134,8 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 	return &pb.WriteAnswerResponse{Over: ending != req.Ending}, nil
 }
 
-// appendChunk appends piece to the stored text, then updates and saves a.
+// appendChunk appends piece to the stored text, then updates and saves a. Partial text is kept in rows, not in the
+// consumer, so that a client can fetch a lost chunk, and Stop works even if the consumer has crashed.
 func appendChunk(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
 	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
 	last, _ := parts.Get(tx, key)
@@ -204,7 +205,8 @@ func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledR
 
 func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_FAILED }
 
-// end stores an open answer as a message and returns its seq. Call checkOpen first.
+// end stores an open answer as a message and returns its seq. Call checkOpen first. A message must let its dialog
+// fit in a frame, so a longer answer keeps its AnswerPart rows.
 func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	asked := tx.Event(question)

@@ -26,6 +26,9 @@ var (
 
 // onMessageSent opens an answer if the message addresses an assistant. It runs for every message, so it
 // reads no rows unless the tenant has assistants.
+//
+// Consent and quota are on the user's entity, and sending a message must not ask other entities. The consumer
+// therefore checks them later, and posts a rejection as an answer.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if len(tx.Policy().Assistants) == 0 {
 		return nil

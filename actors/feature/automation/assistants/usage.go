@@ -164,7 +164,8 @@ func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
 func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improvePurpose) && !user.IsMinor(v) }
 
 // recordOutcome completes a usage record. It stores the texts only for adults who consented before asking,
-// and never for a deleted message or a question in a group.
+// and never for a deleted message. Questions in groups are excluded too, because every revocation there would need a
+// tell to the author.
 func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
 	key := useKey(req.Use)
 	q, ok := openQuestions.Get(tx, pb.OpenQuestionKey{Number: req.Use})

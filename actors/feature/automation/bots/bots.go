@@ -1,8 +1,11 @@
 // Package bots implements bot accounts and the ways in which users interact with them.
 //
-// A bot is a user entity with a Bot row, and an ordinary member of its conversations. The Bot API
-// (internal/service/botapi) calls the native methods on its behalf. Privacy mode is part of the bot's
-// ReadScope; see conversation/bots.go.
+// A bot is a user entity with a Bot row, and an ordinary member of its conversations, so rights, files, reports
+// and erasure need no code of their own. Its ID contains its username, which lets a conversation route
+// "/start@shop_bot" without an ask, and is why the username cannot change.
+//
+// The Bot API (internal/service/botapi) calls the native methods on a bot's behalf. Privacy mode is part of the
+// bot's ReadScope; see conversation/bots.go.
 //
 // accounts.go creates and deletes bots, menu.go keeps commands and reply keyboards, callbacks.go routes button
 // presses, and reads.go returns what a bot can see.

@@ -2,6 +2,8 @@
 // the updates.
 //
 // An update is one row and no event. Signals wake the long poll or the webhook worker that delivers it.
+// A journal consumer would need an event per update, and would order deliveries by bot instead of by chat.
+// Each poll is a command, so in a cluster even an empty poll adds a Raft entry.
 package botupdates
 
 import (

@@ -3,6 +3,8 @@
 //
 // Queries and results travel between nodes only as signals, so they never reach the store or the Raft log.
 // Package botapi holds them in memory, and serves the gateway methods.
+//
+// The user sends a result with Messages.Send, so rights, slow mode, quotas, retries and erasure apply as usual.
 package inline
 
 import (

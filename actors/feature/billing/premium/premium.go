@@ -1,5 +1,7 @@
 // Package premium stores who has premium, through a grant or a subscription. Other features check it with
 // user.IsPremium and user.Limit. internal/service/premium talks to the payment provider.
+//
+// Expiry is a comparison with the clock, so it needs no timer and deletes nothing.
 package premium
 
 import (

@@ -109,6 +109,7 @@ func matchHashes(tx *entity.Tx, hashes []string, join *pb.JoinAudienceRequest) (
 }
 
 // keyedHashes converts uploaded hashes to the names of their numbers' entities, without duplicates.
+// Such a name is a keyed hash of the number's SHA-256, so the number itself is not needed.
 func keyedHashes(tx *entity.Tx, hashes []string) ([]string, error) {
 	if len(hashes) > maxHashes {
 		return nil, entity.ErrTooManyItems.With("hashes", maxHashes)

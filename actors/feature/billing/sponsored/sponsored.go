@@ -4,6 +4,7 @@
 //
 // Users can also buy ads. An order stays on the advertiser's entity, a case reviews each version of its ad, and
 // the tenant's entity gets a campaign once the order is paid.
+// The card is only authorized before the review, so a rejection needs no refund.
 package sponsored
 
 import (
