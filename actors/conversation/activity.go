@@ -7,7 +7,9 @@ import (
 	"kith/actors/pb"
 )
 
-// Activity holds the changes that clients show between the messages of a group or channel.
+// Activity holds the changes that clients show between the messages of a group or channel. Events cannot serve for
+// this, because they contain user IDs and are deleted after the recovery window. Messages would need exceptions in
+// unread counts, push, search and erasure.
 var Activity = entity.TableBy[pb.GroupActivityRowKey]()
 
 // maxActivityUsers limits the users that one activity row names, to about one line of text.

@@ -9,6 +9,9 @@ import (
 
 // A chat thread is a thread whose root is a message in a group or channel, instead of a post. It asks its chat for
 // access as any thread does (see threads.go). But it accepts all content, and its subscribers receive its events.
+//
+// Replies in the chat's own log would need a filter in every unread count, history page and sync, and a client
+// without threads would show them out of context.
 
 // threadRights are the rights that a thread takes from its group or channel.
 const threadRights Rights = 1<<pb.Right_SEND_IMAGES | 1<<pb.Right_SEND_VIDEOS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |

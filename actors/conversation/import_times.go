@@ -30,6 +30,8 @@ func ValidateImportedTimes(m *pb.ImportMessage) error {
 // FitTimes returns a copy of times that never decreases and lies between earliest and now, with as few changes as
 // possible. earliest is the time of the preceding message, or 0. A changed time equals that of a neighbor, so a time in
 // the future never raises later ones. If earliest is 0 and all times are in the future, the result is all zeros.
+//
+// The original time becomes the event's own time, because date searches and retention do not read the body.
 func FitTimes(times []int64, earliest, now int64) []int64 {
 	earliest = min(earliest, now)
 	kept := longestOrderedRun(times, earliest, now)

@@ -7,7 +7,8 @@ import (
 )
 
 // An imported message's author is a member, or else an ImportedAuthor, whose number is stored in the event like a
-// member number. Its name and its user are in one row, so a claim or an erasure changes no message.
+// member number. Its name and its user are in one row, so a claim or an erasure changes no message. Rewriting each
+// event's author would scan the log and rebuild the search index for every claim.
 
 // FirstImportedAuthor is the lowest number of an imported author. It is above all member numbers.
 const FirstImportedAuthor = 1 << 30

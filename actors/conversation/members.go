@@ -14,7 +14,8 @@ import (
 //
 // No event is emitted if said is nil, or in a large conversation, where joins would flood the log.
 // AddMembers then returns the latest seq. If these users make the conversation large, BecameLarge is
-// emitted instead of said.
+// emitted instead of said. Without that event, a sync would find no change, and devices would wait for events that
+// only subscribers receive.
 func AddMembers(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
 	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
 }

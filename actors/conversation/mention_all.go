@@ -18,7 +18,8 @@ const (
 )
 
 // MentionsAll reports whether a message mentions all members. It returns false for a forwarded message, and
-// outside groups.
+// outside groups. Such a message sets one bit in a bitmap that all members share, instead of a row per member. It
+// therefore counts as an unread mention even for a member who has blocked the sender.
 func MentionsAll(v entity.Viewer, sent *pb.MessageSent) bool {
 	return slices.ContainsFunc(TextOf(sent.GetContent()).GetEntities(), func(e *pb.TextEntity) bool { return e.Type == mentionAll }) &&
 		sent.Forwarded == nil && Of(v).GetType() == pb.Conversation_GROUP

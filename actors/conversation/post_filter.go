@@ -12,7 +12,7 @@ import (
 const filterBlockSeqs = 256
 
 // PostFilter reports which posts or comments are hidden from the caller, without reading their
-// content. Apply it before processing their text, or timing reveals hidden words (299). It
+// content. Apply it before processing their text, or timing reveals hidden words. It
 // evaluates the Reader's rules once per visibilityClass.
 //
 // A post that passes may still be revoked or deleted, so read it through the caller's ReadScope.

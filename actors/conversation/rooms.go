@@ -9,7 +9,8 @@ import (
 )
 
 // A room has no members and no log, so methods that require membership fail there without storing
-// anything.
+// anything. Rows for occupants would cost an fsync per entry, and would be stale after a crash. The Groups methods
+// cannot serve rooms, because they need member rows, events and dialogs.
 
 // Tables that control access to a room, written by the rooms feature.
 var (

@@ -52,7 +52,8 @@ func EnforceSlowMode(tx *entity.Tx) error {
 }
 
 // ReserveSlowMode is EnforceSlowMode for a reply in a thread, and runs on the group. It is idempotent, because the
-// thread itself limits the member's further replies.
+// thread itself limits the member's further replies. With an interval per thread, a spammer could answer every
+// message at once. A reply that fails afterward has still used the interval for other threads.
 func ReserveSlowMode(tx *entity.Tx, userID string, thread uint64) error {
 	m, _ := Member(tx, userID)
 	if SlowModeInterval(tx, m) == 0 {

@@ -8,7 +8,8 @@ import (
 
 // Arabic and Hebrew attach articles, conjunctions and prepositions (clitics) to the next word. Without a
 // dictionary, a clitic is indistinguishable from the word's first letters, so each word is indexed both
-// with and without its possible clitics (decision 330).
+// with and without its possible clitics. The Snowball stemmer cannot replace these lists, because it leaves words
+// such as والكتاب and لكتاب unchanged.
 const (
 	arabicArticles  = "ال وال فال بال كال لل وبال وكال ولل فبال فلل"
 	arabicParticles = "و ف ب ل وب ول فب فل"

@@ -12,7 +12,7 @@ import (
 
 // Simplify maps the traditional, simplified and Japanese forms of a Chinese character to one form,
 // usually the simplified one. Other characters are unchanged. It ignores context, so use the result
-// for comparison and not for display.
+// for comparison and not for display. It maps one character at a time, which preserves the offsets of highlights.
 func Simplify(r rune) rune { return cmp.Or(simplified[r], r) }
 
 // parsePairs returns a map from a string in which keys and values alternate.

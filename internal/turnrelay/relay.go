@@ -1,5 +1,6 @@
 // Package turnrelay is a TURN server (RFC 8656) that forwards packets only between the participants of one
-// call. Its relay sockets exist only in memory, so it needs one port and cannot reach any other host.
+// call. Its relay sockets exist only in memory, so it needs one port and cannot reach any other host. It need not
+// know its public IP address either. In return, if one peer needs the relay, both must use it, on the same node.
 package turnrelay
 
 import (

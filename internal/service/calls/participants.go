@@ -48,7 +48,8 @@ type admitRequest struct {
 	Participant participant
 }
 
-// admit runs on the node of the call's relay.
+// admit runs on the node of the call's relay. Credentials name one participant, so that a removed member loses the
+// relay while the call continues.
 func (s *Service) admit(req admitRequest) ([]*pb.IceServer, error) {
 	if req.Instance != s.instance {
 		return nil, errRelayUnavailable

@@ -124,7 +124,8 @@ func (s *Service) Addr() string {
 }
 
 // Check returns this node's relay, with credentials for a test call of one minute. host is used if the
-// configuration does not determine the relay's public address.
+// configuration does not determine the relay's public address. The operator's browser makes the call, because a
+// check from the server would not cross its firewall, and an outside probe would be a new dependency.
 func (s *Service) Check(host string) []*pb.IceServer {
 	id := rand.Text()
 	if s.relay != nil {

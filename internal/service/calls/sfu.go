@@ -16,7 +16,8 @@ import (
 const roomSweepInterval = 5 * time.Second
 
 // SweepRooms disconnects former participants from LiveKit, until ctx is done. Each leader sweeps its own calls.
-// It keeps no state, so it also covers calls that ended during a restart or a failover.
+// It keeps no state, so it also covers calls that ended during a restart or a failover. Short-lived tokens cannot
+// keep a former participant out, because LiveKit renews them.
 func (s *Service) SweepRooms(ctx context.Context) {
 	if s.config.LiveKit.URL == "" {
 		return

@@ -12,7 +12,7 @@ import (
 )
 
 // Quotas are fixed numbers, and their sum can exceed the disk. The disk is therefore also divided by the limiter's
-// rule, which needs no setting: the space for files is what they use plus what is free (decision 526).
+// rule, which needs no setting: the space for files is what they use plus what is free.
 
 const (
 	// diskParts limits an account, or a developer with all their apps, to a fifth of the space for files. Two abusers

@@ -31,7 +31,8 @@ const (
 	maxVAPIDTokens = 64
 )
 
-// webPush sends to browsers (RFC 8030), with encryption (RFC 8291) and VAPID (RFC 8292).
+// webPush sends to browsers (RFC 8030), with encryption (RFC 8291) and VAPID (RFC 8292). It builds the headers
+// itself, because webpush-go would sign a new VAPID token for every message.
 type webPush struct {
 	net     *httpClient
 	private bool

@@ -15,6 +15,9 @@ import (
 //
 // To make that sum cheap, deltas are aggregated in three levels, with buckets of 1, 256 and 65,536 seqs.
 // An advance writes two rows at each level where a and b fall into different buckets.
+//
+// A count is a read receipt in a channel with one subscriber, so readers without read receipts are not counted. A
+// minimum number of subscribers would not protect them, because the owner can add fake accounts.
 var (
 	viewed  = entity.TableBy[pb.ViewPositionKey]()
 	changes = entity.TableBy[pb.ViewChangeKey]()

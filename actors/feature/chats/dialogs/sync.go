@@ -24,7 +24,9 @@ const (
 // If a dialog is unavailable, the next sync starts at the old revisions of its shard. It then repeats the changes of
 // any other dialogs in that shard.
 //
-// It takes at most four round trips: changes, states, the states' tribes, and cards.
+// It takes at most four round trips: changes, states, the states' tribes, and cards. Each store checks its written
+// conversations in the first one. If it returned only their IDs, the check would take a fifth, and paging without
+// the check would reveal hidden writes, such as a private read receipt.
 func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err

@@ -15,6 +15,9 @@ import (
 //
 // Tokens are encrypted with a fresh salt each time. Revisions count the commits of a whole store, so on a
 // quiet server they would reveal whether a recipient has blocked the caller.
+//
+// A token has a revision per shard range, because each store numbers its own commits. It stays valid after a split,
+// because both halves continue from the same revision.
 type syncToken struct {
 	since, until entity.Revisions
 	after        uint64

@@ -38,8 +38,8 @@ func dissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) (*pb.DissolvePageR
 	return &pb.DissolvePageResponse{}, nil
 }
 
-// reviewOldData runs on every conversation after an upgrade. Earlier builds erased nothing when a conversation was
-// dissolved or lost its last reader.
+// reviewOldData runs on every conversation after an upgrade. Older data can still hold the messages of a conversation
+// that was dissolved or lost its last reader.
 func reviewOldData(tx *entity.Tx) {
 	if isUnfinished(conversation.Of(tx)) {
 		tx.Continue(&pb.DisbandRequest{})
@@ -48,7 +48,7 @@ func reviewOldData(tx *entity.Tx) {
 	conversation.ReviewCleared(tx)
 }
 
-// isUnfinished reports whether an earlier build dissolved the conversation.
+// isUnfinished reports whether the conversation is stored as dissolved, but as neither deleted nor abandoned.
 func isUnfinished(info *pb.Conversation) bool {
 	return conversation.IsManaged(info) && info.DissolvedAt != 0 && !info.Deleted && !info.Abandoned
 }
@@ -68,8 +68,8 @@ func finishOldDissolution(tx *entity.Tx) {
 }
 
 // mayHaveLostOwner reports whether an erasure or an exit from a tribe could have dissolved the conversation, which
-// earlier builds did not record. They deleted the posts of a tribe in any case, and those of a channel if
-// erasure deletes messages.
+// such a row does not record. A tribe's posts are already deleted in any case, and a channel's if erasure
+// deletes messages.
 func mayHaveLostOwner(tx *entity.Tx, info *pb.Conversation) bool {
 	switch {
 	case info.Erased == 0 && info.ParentId == 0, info.Type == pb.Conversation_TRIBE:

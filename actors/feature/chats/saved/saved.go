@@ -1,5 +1,6 @@
 // Package saved gives each user a private chat for notes and forwarded messages. It is an ordinary
-// conversation with one member, so other features provide its messages, search, export and erasure.
+// conversation with one member, so other features provide its messages, search, export and erasure. It has its own
+// type, because a direct chat with oneself would need an exception wherever a direct chat has a peer.
 package saved
 
 import (

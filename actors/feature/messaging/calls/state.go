@@ -155,7 +155,8 @@ func broadcast(tx *entity.Tx, state *pb.CallState) {
 }
 
 // end deletes the call. The record follows in its own Step, so that a hook that rejects the message cannot keep
-// the call open.
+// the call open. It is an ordinary message from the caller, so retention, export, erasure, blocks and push need no
+// rules for it.
 func (c call) end(tx *entity.Tx, outcome pb.CallRecord_Outcome) {
 	for _, p := range c.Participants {
 		c.deactivate(tx, p)

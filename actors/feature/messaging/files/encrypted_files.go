@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-// An encrypted file's row is in the blob index, and its uploader has a second row for the quota (decision 527).
+// An encrypted file's row is in the blob index, and its uploader has a second row for the quota.
 // Nothing may record who downloads or deletes a file, or exactly when it was uploaded, so the commands in this file
 // have no request IDs and set only anonymous timers.
 

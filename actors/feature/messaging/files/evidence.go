@@ -17,7 +17,7 @@ import (
 //	case → the file's owner, or the appealed case → blob index → case
 //
 // Tells are ordered only per pair of entities. On this route, the index counts the new reference before either
-// the previous holder or the case can release theirs. The case then charges the uploader (decision 529).
+// the previous holder or the case can release theirs. The case then charges the uploader.
 // The owner's file and visible usage do not change, so the owner cannot tell that it was reported.
 
 var evidenceCharges = entity.TableBy[pb.EvidenceChargeKey]()

@@ -9,7 +9,7 @@ import (
 	"kith/actors/user"
 )
 
-// An upload counts toward its account's and its tenant's quota from the moment that it begins (decision 526).
+// An upload counts toward its account's and its tenant's quota from the moment that it begins.
 // The account's counter is in its own entity. The tenant's counters are in the shards of the blob index, and tells
 // update them.
 
@@ -184,7 +184,8 @@ func countReceived(tx *entity.Tx, before, after uint64) {
 	}
 }
 
-// countOldFiles counts what version 1.0 left out: a bot's files for its owner, and unfinished uploads for the tenant.
+// countOldFiles charges what older rows leave uncounted: a bot's files to its owner if FileSpace.owner is unset, and
+// unfinished uploads to the tenant if OwnFile.counted is unset.
 func countOldFiles(tx *entity.Tx) {
 	space, _ := spaces.Get(tx)
 	if space.GetBytes() > 0 && space.Owner == 0 && ownerOf(tx) != 0 {

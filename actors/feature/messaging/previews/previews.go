@@ -1,5 +1,8 @@
 // Package previews adds and removes the link previews of sent messages, and stores each user's opt-out.
 // internal/service/previews fetches the pages.
+//
+// The sender attaches a preview. A consumer that added previews after sending would have to read every message, and
+// the sender could not decline one first.
 package previews
 
 import (

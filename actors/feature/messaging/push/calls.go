@@ -8,7 +8,8 @@ import (
 	"kith/actors/user"
 )
 
-// A conversation's calls share one notification. Its PushNotice counts the calls in its seq fields.
+// A conversation's calls share one notification. Its PushNotice counts the calls in its seq fields. It uses the
+// ordinary queue, to share its consent, retries and retractions.
 
 // ringPost is the PushNotice.Post value for calls. It has no seq, and matches no activity notice.
 const ringPost = 1 << 63

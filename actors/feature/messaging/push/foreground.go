@@ -14,7 +14,8 @@ import (
 var foreground = entity.OneRow[pb.PushForeground]()
 
 // foregroundTTL is how long a SetForeground(true) call remains in effect. It is also the longest that a
-// push is held if the device silently loses its connection.
+// push is held if the device silently loses its connection. An open connection cannot replace the heartbeat: it
+// does not mean that the user is looking, and its loss is detected late.
 const foregroundTTL = time.Minute
 
 // setForeground stores nothing for a user without push tokens.
@@ -60,7 +61,8 @@ func recentlyShown(all []device) (notices []*pb.PushNotice) {
 }
 
 // catchUp discards a notification that was held while the user was active, or retracts one that the user
-// has read.
+// has read. It runs on the heartbeat, because a tell for every move of a read marker would make reading more
+// expensive for everyone.
 func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen conversationViews) {
 	if n.Held {
 		d.finish(tx, n)

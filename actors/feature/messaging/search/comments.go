@@ -13,6 +13,9 @@ import (
 
 // Each thread is a conversation with its own log and index, so a tribe, page, group or channel searches its threads one at
 // a time. As in scanner, the stopping point must not depend on the text of hidden messages.
+//
+// Indexing comments under their tribe would gain little, because hidden comments must use up a page's budget like
+// visible ones. It would also delay finding new comments.
 
 const (
 	// threadComments is the fixed cost of searching a thread, in comments. It covers reading the post and
@@ -23,7 +26,7 @@ const (
 	latestThreads = 200
 	// sharedThreads limits the total threads in a global search. Excess threads are skipped rather than
 	// paged: each tribe would stop at a different point, and the next page would repeat the other tribes'
-	// work (decision 302).
+	// work.
 	sharedThreads = 600
 )
 

@@ -24,6 +24,9 @@ import (
 // Every update works the same way: it removes the affected messages from all posting lists of their block,
 // then reindexes them from the log. This is idempotent, reads no other messages, and does not need the old
 // text of a revoked message.
+//
+// A general engine such as bleve needs several times the CPU time to index a message, more disk space, and about
+// twice as long to search the chats of one user.
 
 const (
 	// rowFormat must be raised when the layout of rows or the meta terms change.
@@ -44,7 +47,7 @@ const (
 	readBatch = 64
 	// maxMessageRowBytes limits the space that one message takes in a row, and with it the cost of an edit. It is
 	// enough for a long article. A message that exceeds it is listed under anyTerm, which matches every
-	// word in the bucket. A per-row limit would leak information about hidden messages (decision 300).
+	// word in the bucket. A per-row limit would leak information about hidden messages.
 	maxMessageRowBytes = 512
 	anyTerm            = ""
 	// postingBytes is the overhead of a posting, excluding the term itself.

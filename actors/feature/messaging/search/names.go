@@ -94,7 +94,8 @@ func namesPerPage(v *entity.View) int {
 }
 
 // candidatesAfter returns one page of the caller's dialogs, contacts and friends, without duplicates. next
-// is the last entry scanned, or nil at the end.
+// is the last entry scanned, or nil at the end. Names have no global index, because it would let anyone enumerate
+// users.
 func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, next *nameCandidate) {
 	left := namesPerPage(v)
 	take := func(k nameCandidate, wanted bool) bool {

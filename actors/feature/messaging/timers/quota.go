@@ -7,7 +7,8 @@ import (
 )
 
 // dailyUsage tracks a user's scheduled messages by due date. Messages scheduled over weeks could otherwise
-// all fall due at once, bypassing rate limits.
+// all fall due at once, bypassing rate limits. The total never decreases, so canceling a message or dissolving a
+// group needs no bookkeeping. Many accounts together can still schedule a burst.
 
 var dailyUsage = entity.TableBy[pb.ScheduleQuotaKey]()
 

@@ -326,6 +326,7 @@ func slowModeWait(tx *entity.Tx) time.Duration {
 
 // dispatch queues Messages.Send, followed by FinishScheduled. No other tell from the conversation to
 // itself can run between the two. A message that is not allowed skips Messages.Send, and so is marked as refused.
+// The second tell is needed because the error of a tell is reported to no one.
 func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey, allowed bool) {
 	row := scheduledMessages.Edit(tx, key)
 	row.Leaving = true
