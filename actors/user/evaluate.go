@@ -70,6 +70,9 @@ func HiddenAsMinor(status *pb.PersonStatusResponse, callerIsMinor bool) bool {
 
 // HiddenMinors returns the set of the given users to whom HiddenAsMinor applies. It fails closed: a user whose status
 // is unavailable is hidden.
+//
+// Member lists, member search and bulk invitations must all use it. Filtering only one would identify minors by
+// comparison with the others.
 func HiddenMinors(v entity.Viewer, userIDs []string) map[string]bool {
 	each := []*pb.PersonStatusRequest{{UserId: v.Caller().User}}
 	for _, id := range userIDs {

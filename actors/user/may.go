@@ -242,6 +242,9 @@ func defaultAudience(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 
 // inAudience reports whether other belongs to audience. Audiences are nested, so it tries the cheapest
 // sufficient check first.
+//
+// There is no audience of followers. Anyone can follow an open page, so followers would not fit between
+// acquaintances and everyone. Content for followers is posted on the page instead.
 func inAudience(v entity.Viewer, other Requester, audience pb.Audience) bool {
 	switch {
 	case audience == pb.Audience_EVERYBODY:

@@ -30,6 +30,9 @@ func Recheck(tx *entity.Tx, whose entity.Ref, people []string) {
 // end. Only minors lose relationships: with users who posed as minors, and with users who are not close
 // and whose contact attempts would now be ignored. Automatically accepted friendships are disregarded, so
 // the result does not depend on the order in which features end relationships.
+//
+// One rule serves all features, so that none can miss a kind of correction. It ends more than necessary, such as
+// other minors' friend requests, and nothing returns if a privacy rule is later relaxed.
 func FailingRecheck(v entity.Viewer, req *pb.RecheckRequest, act pb.PrivacyAction) []string {
 	if !IsMinor(v) || IsErased(v) {
 		return nil

@@ -8,6 +8,8 @@ import (
 // Requirements returns the conditions that the user must meet before using the server. The gateway checks
 // them only when a device connects (Devices.Connect), so a feature that adds an unmet requirement must
 // emit UserRestricted to disconnect the user.
+//
+// Checking on connect adds nothing to the cost of a message.
 func Requirements(v entity.Viewer) (unmet []pb.Requirement) {
 	account, _ := Accounts.Get(v)
 	if account.GetSuspendedFor() != "" {

@@ -66,6 +66,9 @@ func (d *Device) receiveRepairRequest(sender peerDevice, request repairRequest) 
 }
 
 // answerRepairs resends each requested message if it was encrypted for the requester's identity.
+//
+// A user ID survives an account takeover, so a new identity gets nothing, not even undelivered messages: only the
+// server says what was delivered. A user who resets their identity loses the messages that were on their way.
 func (c *Conversation) answerRepairs(ctx context.Context) error {
 	now := c.device.cfg.Now()
 	maps.DeleteFunc(c.sent, func(_ uint64, m *sentMessage) bool { return now.Sub(m.at) >= repairWindow })

@@ -13,6 +13,9 @@
 // docs/export.schema.json describes the JSON files.
 //
 // An export is generated page by page during the download. The server stores one only for a case.
+//
+// A stored archive would keep data that is later deleted, use disk space and attract attackers. In return, an
+// export is not a consistent snapshot: a cancellation or deletion takes effect on the next page.
 package export
 
 import (

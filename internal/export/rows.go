@@ -18,6 +18,10 @@ import (
 )
 
 // rows adds an entity's rows about the user to b.
+//
+// An export must reveal no more about other users than the API does. Outside the user's own entity, it therefore
+// has no table that records another user's decision, such as a ban, no row with only withheld fields, and no
+// member numbers, which count earlier members.
 func (w *writer) rows(b *pager, ref entity.Ref) error {
 	last := ""
 	for from, more := entity.Key(nil), true; more; more = from != nil {

@@ -106,6 +106,8 @@ func (rq *request) dailyBudget(c *pb.Credential) budget {
 }
 
 // unredeemedBudget pays for codes without a proof of work. Redeeming such a code refunds it.
+//
+// It counts unredeemed codes instead of their ratio, because a busy tenant's real sign-ins would mask an attack.
 func (rq *request) unredeemedBudget(c *pb.Credential) budget {
 	return budget{rq.budgets.totals, "unredeemed " + channels[c.Method], ratelimit.Per(unredeemedCodes.Of(rq.Policy), 24*time.Hour),
 		entity.Label{Value: "unredeemed_codes", Text: "unredeemed codes"}}

@@ -143,6 +143,9 @@ type requester struct {
 
 // findRequester looks up the recipient's account. With a second-factor ticket, all devices count as
 // one known device of the recovery address.
+//
+// It runs before the code budgets apply, because a known device can use a reserve. Only the limit per IP address
+// applies before any entity is read.
 func (rq *request) findRequester(c *pb.Credential, ticket string) (requester, error) {
 	if ticket == "" {
 		at, err := rq.lookUp(c)
@@ -199,6 +202,8 @@ func (rq *request) sendPaid(code *pendingCode, who requester, paid []budget) err
 // sendIfRegistered handles a request when the general budgets are exhausted, or for a number of another
 // region. To hide who has an account, it counts an attempt for every recipient, always takes as long as
 // the slowest delivery, and reports neither a failed delivery nor an empty reserve.
+//
+// Sending in the background would answer sooner, but would lose the SMS gateway's warning of a SIM swap.
 func (rq *request) sendIfRegistered(code *pendingCode, who requester) error {
 	code.reply.ExistingAccountsOnly = true
 	// Treat every device as unknown, so that they share one attempt limit and one account cannot drain a

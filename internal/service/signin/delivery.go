@@ -124,6 +124,9 @@ func (rq *request) deliver(cm codeMessage, language string) (got receipt, err er
 var systems = []string{"Android", "iOS", "iPhone", "iPad", "Windows", "macOS", "Mac OS", "ChromeOS", "CrOS", "Linux"}
 
 // origin returns the requester's operating system, city and network, omitting any that are unknown.
+//
+// The email with the code names the requester before anyone has signed in. A later warning would go to a mailbox
+// that an attacker has just read.
 func (rq *request) origin() string {
 	parts := []string{"", rq.GeoIP.find(rq.From).city(), rq.network()}
 	for _, name := range systems {

@@ -273,7 +273,7 @@ func IsGeneratedID(id string) bool {
 }
 
 // newUserID derives an opaque ID for a user who signs up with a login name. The ID is in the name's shard, so that
-// signing in needs only one replica set (decision 562). Finding it takes 64 attempts on average.
+// signing in needs only one replica set. Finding it takes 64 attempts on average.
 func (rq *request) newUserID(name, nonce string) string {
 	shard := entity.Name(rq.Number, name).Shard()
 	for attempt := 0; ; attempt++ {

@@ -16,6 +16,9 @@ import (
 const roundedKm = 80
 
 // GeoIP looks up the location and network type of IP addresses in local MaxMind DB files.
+//
+// The operator supplies the files, because they change weekly and have their own licenses. A lookup service would
+// learn who signs in.
 type GeoIP []*maxminddb.Reader
 
 // ReadGeoIP loads MaxMind DB files into memory. It avoids mmap, because overwriting a mapped file during

@@ -55,6 +55,10 @@ var usualTries = ratelimit.Per(10, 5*time.Minute)
 
 // hashPool limits the CPU time of password hashing. It uses a quarter of the cores, at least one,
 // at a duty cycle of 50%.
+//
+// Hashing runs in this process at normal priority, and can add a little to the tail latency of messages. A
+// low-priority process would get almost no CPU on a busy machine, so nobody could sign in. With a fallback for
+// that case, it gains too little to justify a second process.
 type hashPool struct {
 	queue *limiter.Queue
 	tries ratelimit.Buckets[netip.Prefix]

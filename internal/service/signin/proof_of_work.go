@@ -32,6 +32,9 @@ const (
 
 // newProofOfWork returns an ALTCHA v2 challenge as JSON. The library checks expiry against the
 // system clock, so this file does not use the node's.
+//
+// ALTCHA has libraries for Go, browsers and phones. A CAPTCHA service would need an account, and would see users'
+// IP addresses.
 func (rq *request) newProofOfWork(recipient *pb.Credential) (string, error) {
 	work, err := altcha.CreateChallenge(altcha.CreateChallengeOptions{
 		Algorithm: "PBKDF2/SHA-256", DeriveKey: altcha.DeriveKeyPBKDF2(), Cost: workIterations,

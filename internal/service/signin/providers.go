@@ -65,6 +65,9 @@ func matchesTemplate(issuer, template string) bool {
 
 // issuerOf returns the issuer within which a verified token's subject is unique. ok is false if a
 // multi-tenant token's "iss" is not the template filled with its "tid".
+//
+// The issuer property of Microsoft's signing keys is not checked, because tokens come only from the token
+// endpoint, over TLS.
 func (p *provider) issuerOf(id *oidc.IDToken) (issuer string, ok bool) {
 	template := p.found.Load().template
 	if template == "" {

@@ -100,6 +100,9 @@ func (rq *request) regionOfClient() string {
 
 // routeCode rejects a request for a code if a new account for its recipient would belong to another region. It reads
 // nothing from the store, so its answer cannot reveal whether the recipient has an account.
+//
+// It runs first, because even a code request stores a hash of the number and sends the number to an SMS provider.
+// A global directory of accounts would store every user outside their region.
 func (rq *request) routeCode(req *pb.SendCodeRequest, code *pendingCode) error {
 	if len(rq.Regions) == 0 {
 		return nil

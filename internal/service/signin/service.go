@@ -7,6 +7,9 @@
 // passwords.go, passkeys.go, providers.go and links.go. finish.go exchanges proofs for tokens, and
 // credentials.go adds them to an account. mailer.go emails security notices to verified addresses.
 // providers_team.go applies a team's rules to its provider's claims, and providers_checker.go repeats that check.
+//
+// A Step cannot do this work: it has no randomness, slow hashes or network, and a code in a tell would reach the
+// outbox and the backups.
 package signin
 
 import (

@@ -26,6 +26,9 @@ const cookieTTL = 400 * 24 * time.Hour
 
 // tokens issues an access token and a refresh token. If cookie is set, the refresh token is returned only
 // as a cookie. The access token expires by until, unless that is 0. Both times are in Unix milliseconds.
+//
+// Access tokens are signed with HS256, because only this server verifies them. Each refresh costs one durable
+// write.
 func (rq *request) tokens(refresh *pb.Ticket, issuedAt, until int64, cookie bool) (*pb.Tokens, error) {
 	life := min(accessTTL.Of(rq.Policy), entity.TokenMaxTTL.Of(rq.Policy))
 	if until != 0 { // Connections close when their token expires.

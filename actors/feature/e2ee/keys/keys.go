@@ -4,6 +4,8 @@
 // keys.go stores identities, addresses.go registers and expires addresses, prekeys.go hands out one-time
 // keys, and mailbox.go stores envelopes. conversations.go reports a user's addresses to their encrypted
 // conversations.
+//
+// A device publishes its keys only once they are signed, so the server never parses or merges them.
 package keys
 
 import (

@@ -13,6 +13,9 @@ import (
 
 // Delivering an envelope must not record its sender. It therefore uses no request ID, event, tell or timer, each of
 // which would store the caller or an exact time. Only a crowded mailbox counts its senders; see mailbox_shares.go.
+//
+// In return, an envelope can arrive twice, and a restart can lose its push notification. A pass is a keyed hash of
+// the address and the sender, so admitting a reply needs no row either.
 
 var (
 	mailboxes = entity.TableBy[pb.MailboxStateKey]()

@@ -13,7 +13,9 @@ import (
 )
 
 // A crowded mailbox is divided among its senders, so that none of them can fill it. It counts them under keyed
-// hashes, and deletes the counts as soon as it is no longer crowded (decision 524).
+// hashes, and deletes the counts as soon as it is no longer crowded.
+//
+// The counts are stored, because counts in memory would differ between nodes and would miss acknowledgements.
 
 const (
 	// crowdedBytes is the load from which a mailbox is crowded: 2 MiB, or 625 small envelopes.

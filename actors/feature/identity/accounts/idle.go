@@ -79,6 +79,8 @@ func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
 }
 
 // recordUse counts any authenticated use of the account. See package activity.
+//
+// A forgotten bot or calendar subscription therefore keeps an account forever.
 func recordUse(tx *entity.Tx, req *pb.RecordUseRequest) (*pb.RecordUseResponse, error) {
 	if tx.Caller().Device == "" {
 		return &pb.RecordUseResponse{}, recordAutomatedUse(tx, req)

@@ -194,6 +194,8 @@ func set(tx *entity.Tx, age *pb.Age) {
 
 // advanceBand moves the user to the next age band, or ends a lockout. It reschedules itself if the timer
 // fires early.
+//
+// A timer changes the band, so that reading it needs no clock.
 func advanceBand(tx *entity.Tx, _ *pb.AdvanceAgeBandRequest) (*pb.AdvanceAgeBandResponse, error) {
 	known, _ := user.Ages.Get(tx)
 	switch ends := max(known.GetEndsAt(), known.GetRefusedUntil()); {

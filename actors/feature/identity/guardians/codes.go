@@ -113,6 +113,9 @@ func show(v *entity.View, _ *pb.ShowGuardianCodeRequest) (*pb.ShowGuardianCodeRe
 }
 
 // accept checks both users, to ensure that the guardian is an adult and not the minor's second account.
+//
+// If the code is invalidated at the same moment, the call succeeds but has no effect, because the minor's entity
+// decides.
 func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianResponse, error) {
 	code, err := find(tx)
 	if err != nil {

@@ -17,6 +17,10 @@ import (
 // It can recover the account (see reclaim.go) even within account_reclaim_window after its removal, and
 // bypasses a second password added within that window. Removing any other credential is final. An owner who
 // cannot use it contacts support (see restore.go).
+//
+// Only one credential can recover the account, so a thief's credentials never compete with the owner's. It also
+// wins over an older device. The server cannot tell a stolen phone from a compromised mailbox, but stolen phones
+// are more common, and a user who leaves a mailbox can prepare.
 
 var reclaimWindow = policy.NewDuration("account_reclaim_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long an account's recovery credential (its oldest email address, phone number or external account) can recover the " +

@@ -16,6 +16,8 @@ import (
 // When the shared limit is reached, unknown devices share one 16-digit code. It is too long to guess, so
 // it needs no guess limit that an attacker could exhaust. Only the owner receives it, regardless of who
 // requested it.
+//
+// Allowing more short codes for known networks instead would reveal who has an account.
 
 var (
 	codesPerDay = policy.NewInt("codes_per_day", 5, policy.Setting[int]{Unit: "codes", Min: 1, Max: 100,

@@ -304,6 +304,9 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 
 // barName prevents a suspended or underage user from reusing a removed login name for a new
 // account.
+//
+// The name keeps only a time, which is disclosed only to a caller who proves the credential. Bans and blocks do
+// not carry over, because that would link every erased user to their next account.
 func barName(tx *entity.Tx, c *pb.Credential) {
 	if req := barFor(tx); req != nil {
 		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), req)

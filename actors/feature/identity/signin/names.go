@@ -68,6 +68,9 @@ func identify(tx *entity.Tx, req *pb.IdentifyLoginRequest) (*pb.NameHolderRespon
 
 // claim assigns a login name. If two users claim it, the loser is told to remove the credential. An
 // existing account wins over a reservation.
+//
+// The user's credential row is the source of truth, and the name's entity only points to it. A crash between the
+// two writes therefore cannot grant access.
 func claim(tx *entity.Tx, req *pb.ClaimLoginNameRequest) (*pb.ClaimLoginNameResponse, error) {
 	me := tx.Person(cmp.Or(req.UserId, tx.Caller().User))
 	lost := &pb.LoginNameLostRequest{Name: req.Name}

@@ -27,6 +27,9 @@ func storeSignIn(tx *entity.Tx, first *pb.Credential) {
 
 // expireSignIns deletes the time, method and place of each sign-in after device_ttl, even if the device is still in use.
 // It returns the next expiry, or zero.
+//
+// It runs in the sweep, because a timer per device would cost two more rows. A later sign-in from an expired
+// network counts as coming from a new one.
 func expireSignIns(tx *entity.Tx) time.Time {
 	ttl := &ttlChecker{tx: tx}
 	ranks := ttl.rankOldDevices()

@@ -26,6 +26,8 @@ func signOutProbationary(tx *entity.Tx, way pb.Credential_Method) {
 // rejectDevice signs out an attacker's device and all newer unaccepted devices, and removes the
 // credentials that they added. Following the ApprovedBy chain would miss some, because the attacker can
 // sign out an intermediate device or use a passkey.
+//
+// An owner who ignored the warning about their own device can therefore lose that device and its credentials.
 func rejectDevice(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 	signOutAndForget(tx, stranger)
 	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && mayReviewDevice(tx, d) && !accepted(tx, d) })...)

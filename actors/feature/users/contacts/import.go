@@ -112,6 +112,9 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 }
 
 // scheduleRetry sets the timer that looks up the unmatched numbers again. The caller must store book.
+//
+// A reverse index from each number to its importers would be faster. But it would record who knows people without
+// an account, and deleting an address book would take one tell per number.
 func scheduleRetry(tx *entity.Tx, book *pb.ContactBook) {
 	at := tx.Now().Add(lookupInterval.Of(tx))
 	book.LookAt = at.UnixMilli()

@@ -94,6 +94,9 @@ func isOwnNumber(v *entity.View, number string) bool {
 
 // claimNumber runs on the phone number's entity. Carriers reassign numbers, so the user with the most
 // recently issued token wins.
+//
+// The server hashes numbers with its own key, because it could not look up a client's blind hash again later. That
+// key is never rotated, because the numbers that a rehash needs are not stored.
 func claimNumber(tx *entity.Tx, req *pb.ClaimNumberRequest) (*pb.ClaimNumberResponse, error) {
 	resp := &pb.ClaimNumberResponse{}
 	old, held := user.NumberHolders.Get(tx)

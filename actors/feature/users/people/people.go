@@ -105,6 +105,9 @@ func preview(v *entity.View, req *pb.PreviewPersonRequest) (*pb.PreviewPersonRes
 }
 
 // show builds the user's card, including only what decide allows.
+//
+// The username appears only with may_write, so that it reveals nothing more. If every card had it, a failed search
+// for it would identify a minor. If only minors' cards lacked it, the card would.
 func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Decision) *pb.PersonItem {
 	p, _ := user.Profiles.Get(v)
 	marked, _ := user.Marks.Get(v)

@@ -1,5 +1,7 @@
 // Package presence stores each user's status and last-seen time. The gateway tracks online state in
 // memory, and the people feature returns all three.
+//
+// A status belongs to the user, not to a device, so that it does not reveal which devices the user has.
 package presence
 
 import (

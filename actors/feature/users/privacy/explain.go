@@ -6,6 +6,8 @@ import (
 	"kith/actors/user"
 )
 
+// explain never reports a suspension. The caller is not entitled to know, and the gateway rejects suspended users
+// before any rule applies.
 func explain(v *entity.View, req *pb.ExplainPrivacyRequest) (*pb.ExplainPrivacyResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
