@@ -51,7 +51,8 @@ type Stays struct {
 	reported Area   // the cell returned for the previous fix
 }
 
-// stay is a remembered place. It holds the position of the first fix there and the time of the latest.
+// stay is a remembered place. It holds the position of the first fix there and the time of the latest. If distance
+// were measured from the latest fix, a whole walk with frequent fixes would count as one place.
 type stay struct {
 	Fix
 	cell Area

@@ -19,7 +19,8 @@ var (
 func HasHold(_ entity.Viewer, c *pb.Case) bool { return c.Kind == pb.Case_LEGAL && len(c.Copies) > 0 }
 
 // HoldPending reports whether an approved hold has yet to copy this user's data. It asks the cases, because a
-// tell from the approval could arrive after the user's request to delete the account.
+// tell from the approval could arrive after the user's request to delete the account. An erasure waits for the copy,
+// because a snapshot of the store would not survive a crash.
 func HoldPending(v entity.Viewer) bool {
 	var ids []uint64
 	for key := range LegalCases.Scan(v, nil) {

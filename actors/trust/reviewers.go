@@ -15,7 +15,7 @@ const (
 )
 
 // RequireReviewer returns a copy of the case if the caller may review it. Staff must have claimed it, so that
-// the audit log records their access.
+// the audit log records their access. Claiming is a separate command, because a query cannot write that entry.
 func RequireReviewer(v entity.Viewer) (*pb.Case, Reviewer, error) {
 	c := Cases.Edit(v)
 	reviewer, err := ReviewerOf(v, c)

@@ -31,7 +31,8 @@ func RequireRole(v entity.Viewer, role pb.StaffMember_Role) error {
 }
 
 // IsAboutStaff reports whether a case is about a member of staff. Use it as the NeedsApproval of an outcome that
-// restricts an account, so that one reviewer cannot lock out a colleague.
+// restricts an account, so that one reviewer cannot lock out a colleague. Ranking the roles instead would leave nobody
+// who can act against an admin.
 func IsAboutStaff(v entity.Viewer, c *pb.Case) bool {
 	if c.About == "" {
 		return false

@@ -68,7 +68,8 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	return p, nil
 }
 
-// name returns an author's name, or "" if their privacy settings do not allow public attribution.
+// name returns an author's name, or "" if their privacy settings do not allow public attribution. Profile photos are
+// never shown, because "everyone" in a profile rule means the users of this server.
 func (req *Request) name(userID string) string {
 	name, known := req.names[userID]
 	if known || userID == "" {

@@ -1,5 +1,5 @@
 // Package tiles proxies map tiles for the Kith app. Tile hosts require a Referer from the server's domain, which the
-// app's web view cannot send.
+// app's web view cannot send. Browsers load tiles directly, because a proxy shows the server what users view.
 //
 // A tile reveals a location, so it is named in a header, which reverse proxies do not log. Only the phone caches tiles:
 // the speed of a shared cache would tell a user where others have looked.

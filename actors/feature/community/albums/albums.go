@@ -1,5 +1,6 @@
 // Package albums implements albums of images and videos in tribes and on pages. An album is a post, and
-// each item is a separate row. conversation.AlbumFilter decides who can see an item.
+// each item is a separate row. conversation.AlbumFilter decides who can see an item. An album stores no counts, so the
+// kernel can erase an uploader's items without this package.
 //
 // albums.go manages albums, items.go manages their items, and queries.go reads both. removal_requests.go
 // hides an image that was reported by a user who appears in it. deletion.go cleans up after a deleted post or file.

@@ -8,7 +8,8 @@ import (
 )
 
 // A removal request is a report with the reason PRIVACY. It hides the item until its case closes. The case
-// sends both changes, so they arrive in order.
+// sends both changes, so they arrive in order. Only a person deletes an image, so an unanswered request cannot destroy
+// one.
 
 // hiddenShareDivisor limits reports to hiding a quarter of an album (at least one item), because the server
 // cannot verify who appears in an image.

@@ -13,7 +13,7 @@ import (
 
 // The directory is sharded by listing, not by word. An update therefore takes one tell, each shard can
 // intersect keys locally, and a popular word creates no hot shard. A search queries all shards without
-// blocking on any of them.
+// blocking on any of them. The message search index cannot serve instead, because it is read by conversation.
 
 const (
 	// directoryShards cannot change without migrating the existing entries.

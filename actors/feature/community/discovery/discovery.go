@@ -111,7 +111,8 @@ func requireOffered(tx *entity.Tx) error {
 }
 
 // spend charges one request to the rate limit. It splits the limit between burst and refill rate, because
-// an idle user can use both within one minute.
+// an idle user can use both within one minute. The quota is in memory, because a row would cost an fsync and record
+// when the user searched.
 func spend(tx *entity.Tx) {
 	most := perMinute.Of(tx)
 	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most-most/2), Burst: max(1, most/2), Err: errDiscoveryRateLimited})

@@ -88,7 +88,8 @@ func (l *listing) words() string {
 	return l.name + "\n" + l.handle + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text
 }
 
-// keyOf returns the index key for text. It is a keyed hash, so that shards store no plaintext.
+// keyOf returns the index key for text. It is a keyed hash, so that shards store no plaintext. While a listing exists,
+// anyone who can read the store can still test words against it.
 func keyOf(v entity.Viewer, kind pb.DiscoveryItem_Kind, sort, text string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("discovery", kind.String(), sort, text))
 }

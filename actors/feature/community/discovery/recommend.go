@@ -11,7 +11,8 @@ import (
 )
 
 // recommendPurpose is the consent for recommendations. Only feedback is stored: each recommendation
-// comes from a search for one tag or area.
+// comes from a search for one tag or area. A trained model would need a history of what users view, and could not
+// explain its results.
 var recommendPurpose = policy.NewPurpose("recommendations", 2,
 	"to recommend public tribes, events, posts and pages based on your interests, your feedback and your tribes", enabled)
 

@@ -2,7 +2,7 @@
 //
 // It uses fan-out on read and stores nothing, so a post to five million followers is one row. A
 // query asks each source for the position of its next post, merges the readable posts (merge.go), and
-// loads them with Posts.Get, which checks visibility again.
+// loads them with Posts.Get, which checks visibility again. Copies in each reader's feed would also outlive a block.
 package feed
 
 import (
@@ -31,7 +31,7 @@ const (
 	skipCost             = 4
 	// maxSkippedSeqs limits the seqs that one skip passes.
 	maxSkippedSeqs = 2200
-	// maxSources limits the tribes and pages in a feed. Reading 1,000 sources takes about 30 ms.
+	// maxSources limits the tribes and pages in a feed. Each costs a seek per request.
 	maxSources = 1000
 )
 

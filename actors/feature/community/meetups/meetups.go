@@ -1,5 +1,5 @@
 // Package meetups implements tribe events with RSVPs. A meetup is a post, with rows for its
-// dates and attendees.
+// dates and attendees. It therefore needs no audience, comments, reports, sharing, search or erasure of its own.
 //
 // meetups.go creates and edits meetups, recurrence.go expands rules, seats.go manages seats and
 // waiting lists, attendees.go lists attendees and checks them in, and queries.go reads meetups.

@@ -210,7 +210,8 @@ func count(t *pb.MeetupTally, row *pb.MeetupAnswer, by int) {
 	}
 }
 
-// signal sends AttendanceChanged to the given members.
+// signal sends AttendanceChanged to the given members. RSVPs emit no events, so that a thousand of them send no frames
+// to the tribe.
 func (d date) signal(tx *entity.Tx, members ...uint32) {
 	var users []uint64
 	for i, number := range members {

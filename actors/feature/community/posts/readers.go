@@ -15,7 +15,8 @@ import (
 )
 
 // change does not require membership, so that authors who are restricted or have left can still narrow a
-// post's audience.
+// post's audience. An author who has left can only narrow it and close comments, which limits the events that they can
+// cause.
 func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, error) {
 	post, _, err := conversation.Post(tx, req.Seq)
 	if err != nil {
@@ -179,7 +180,9 @@ func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostRespons
 	return &pb.MayReadPostResponse{Yes: true, Since: since, AdultsOnly: unmoderated && !user.IsFriend(v, v.Person(req.Reader))}, nil
 }
 
-// access returns a user's permissions in a post's thread. It runs on the thread's parent.
+// access returns a user's permissions in a post's thread. It runs on the thread's parent. A page's owner reads all
+// comments, like a moderator. Otherwise a commenter could block the owner, who could then neither see nor delete what
+// all followers read.
 func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, error) {
 	if conversation.SupportsChatThreads(v) {
 		return conversation.ChatThreadAccess(v, req.UserId, req.Seq), nil

@@ -67,7 +67,8 @@ func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error
 }
 
 // viewer returns the pseudonym under which a user's views are counted. It is derived from their account
-// row, so stored hashes cannot be linked to the user after erasure.
+// row, so stored hashes cannot be linked to the user after erasure. Until then, anyone who can read the store can test
+// whether the user viewed a post that has few readers.
 func viewer(v *entity.View, _ *pb.PostViewerRequest) (*pb.PostViewerResponse, error) {
 	sharing, err := entity.Ask[*pb.SharingResponse](v, &pb.SharingRequest{})
 	account, known := user.Accounts.Get(v)

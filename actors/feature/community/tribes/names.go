@@ -64,6 +64,8 @@ const checkMarks = "✓✔✅☑🗸🗹"
 //
 // Letters are compared in uppercase because the table is case-sensitive: Cyrillic "В" looks like "B", but
 // "в" does not look like "b".
+//
+// The table is from Unicode 13. Updating it changes skeletons, so every tribe would have to claim its name again.
 func skeleton(name string) string {
 	name = norm.NFKC.String(strings.Map(withoutTiny, name))
 	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(text.Simplify, name)))))

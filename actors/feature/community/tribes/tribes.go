@@ -285,7 +285,7 @@ func mayOpen(tx *entity.Tx, old, info *pb.Conversation) error {
 }
 
 // requireAdult returns an error if the caller is a minor. It guards the settings that would help strangers
-// find them.
+// find them. The ages of members are not checked, because omitting minors from a list would identify them.
 func requireAdult(tx *entity.Tx) error {
 	if tx.Caller().IsTenant() {
 		return nil

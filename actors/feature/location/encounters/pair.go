@@ -57,7 +57,7 @@ func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 }
 
 // bothConsent reports whether both users allow an encounter with each other. It returns false if the query
-// fails.
+// fails. Encounters share the rule SEE_NEARBY, because users expect an exclusion to apply to both features.
 func bothConsent(tx *entity.Tx, other entity.Caller) bool {
 	if !wants(&tx.View, other) {
 		return false

@@ -184,7 +184,8 @@ func isActive(v entity.Viewer, seq uint64) bool {
 }
 
 // list queries each sender, so that consent withdrawals, blocks and privacy rules take effect immediately.
-// To an excluded caller, the share looks as if it had no position yet.
+// To an excluded caller, the share looks as if it had no position yet. Showing them the last point would hide the
+// exclusion for a while, but disclose it to a user who has lost access.
 func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {

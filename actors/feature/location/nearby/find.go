@@ -68,7 +68,7 @@ func firstArea(v *entity.View, first, last uint64) uint64 {
 }
 
 // getArea runs on the target user's entity, so hiding takes effect immediately even if the district's
-// index is stale.
+// index is stale. Copying the rows into the district would make lists faster, but hiding and blocking would then lag.
 func getArea(v *entity.View, req *pb.GetNearbyAreaRequest) (*pb.GetNearbyAreaResponse, error) {
 	row := currentRow(v)
 	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !user.MayKnowWhere(v, v.Caller()) {

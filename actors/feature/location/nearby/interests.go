@@ -138,7 +138,8 @@ func getInterests(v *entity.View, _ *pb.GetInterestsRequest) (*pb.GetInterestsRe
 	return &pb.GetInterestsResponse{Tags: slices.Clone(row.GetInterests()), Paused: row.GetPaused()}, nil
 }
 
-// matched returns the user's tags, or nil if matching is off. The caller must not modify the slice.
+// matched returns the user's tags, or nil if matching is off. The caller must not modify the slice. Tags have no
+// index: they can reveal health or religion, and an index would list everyone who has one.
 func matched(v *entity.View) []string {
 	if row, ok := interests.Get(v); ok && !row.Paused && user.GenderAndInterests.Of(v) && user.Consented(v, interestsPurpose) {
 		return row.Interests

@@ -131,7 +131,7 @@ func requireAdult(v entity.Viewer) error {
 }
 
 // areaOf returns the public area for a reported cell. Errors never include the cell, because errors are
-// logged.
+// logged. Show and Move have no request ID, because the cell could be guessed from the stored hash.
 func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 	cell, ok := geo.Parse(text)
 	switch own, _ := tx.Policy().Areas.(*geo.Map); {
@@ -239,7 +239,8 @@ func currentRow(v entity.Viewer) *pb.NearbyPosition {
 	return row.CloneVT()
 }
 
-// putRow stores the user's position, updates the district indexes if the area changed, and sets the timer.
+// putRow stores the user's position, updates the district indexes if the area changed, and sets the timer. A move
+// within a district also sends two tells, so that there is only one code path for leaving an area.
 func putRow(tx *entity.Tx, row *pb.NearbyPosition) {
 	if old, was := shown.Get(tx); old.GetArea() != row.Area {
 		if was {

@@ -14,7 +14,8 @@ import (
 const tokenBytes = 12
 
 // recheckToken proves that Find listed these users to the caller, at the caller's current position. Without
-// it, Recheck would let anyone test whether a specific user is in the region.
+// it, Recheck would let anyone test whether a specific user is in the region. Clients poll, because pushing changes
+// would require a record of who has seen whom.
 func (s *search) recheckToken(ids []string) string {
 	parts := append([]string{s.Caller().User, s.from.String(), strconv.FormatInt(s.until, 10)}, ids...)
 	return hex.EncodeToString(s.KeyedHash("nearby recheck", parts...)[:tokenBytes])

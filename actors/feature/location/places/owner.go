@@ -24,7 +24,8 @@ func own(v *entity.View, _ *pb.OwnPlacesRequest) (*pb.OwnPlacesResponse, error) 
 }
 
 // requireEligible returns an error if the user cannot use the map. Minors are excluded because the map
-// shows where to meet strangers.
+// shows where to meet strangers. The ages of a group's members are not checked: there can be 100,000, and a rejection
+// would reveal that one is a minor.
 func requireEligible(v entity.Viewer) error {
 	if user.IsMinor(v) {
 		return errPlacesAdultsOnly

@@ -2,7 +2,8 @@
 //
 // The conversation's row holds its location (places.go). A district entity indexes candidates, and
 // each query rechecks them (district.go). A place counts against the limit of the admin who added
-// it (owner.go).
+// it (owner.go). A limit per group would be useless, because groups are free to create. A copy of the group's details
+// in the district would go stale, and show a group that has just been closed.
 package places
 
 import (
@@ -103,7 +104,8 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 }
 
 // exposesHistory reports whether a stranger could read a group's earlier messages by joining it. Channels
-// are exempt, because their posts are meant for any subscriber.
+// are exempt, because their posts are meant for any subscriber. The rule exists because one admin puts a group on the
+// map, while the other members wrote for a known audience.
 func exposesHistory(info *pb.Conversation) bool {
 	return info.GetType() == pb.Conversation_GROUP && !info.HistoryHidden
 }

@@ -1,5 +1,6 @@
 // Package audit implements the audit log: an append-only Merkle tree (RFC 6962) of the actions of staff and
-// operators. Each tenant's log is one entity, and features add to it with trust.Audit.
+// operators. Each tenant's log is one entity, and features add to it with trust.Audit. Only staff and operators cause
+// entries, so it needs no sharding.
 //
 // The log is tamper-evident, not tamper-proof. Anyone who controls the store can rewrite it, but the result
 // no longer matches a checkpoint that was saved elsewhere. [Verify] makes that comparison.
@@ -82,7 +83,9 @@ func appendEntry(tx *entity.Tx, req *pb.AppendAuditRequest) (*pb.AppendAuditResp
 	return &pb.AppendAuditResponse{}, nil
 }
 
-// beginEpoch starts the log, or continues it after a restore with an entry that marks the gap.
+// beginEpoch starts the log, or continues it after a restore with an entry that marks the gap. All epochs share one
+// tree, so that later checkpoints still cover the surviving entries. Verify fails after a restore too, because a
+// restore can be used to hide entries.
 func beginEpoch(tx *entity.Tx, head *pb.AuditHead) {
 	now := tx.Now().UnixMilli()
 	head.Incarnation = tx.Incarnation()

@@ -3,6 +3,9 @@
 // spam.go detects one text sent to many places, and samples.go near copies of confirmed spam. limit.go limits
 // a suspected spammer until staff decide. Word rules and classifiers need configuration and I/O, so they run in
 // internal/service/review, which calls the methods in this file.
+//
+// The spam rules are fixed, because a trained model does not carry over between communities. They need no trial mode,
+// because a hit only opens a case.
 package automod
 
 import (

@@ -53,7 +53,8 @@ func onMessageEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 }
 
 // mayReachStrangers runs for every message, so it reads only the conversation's row, which is already loaded.
-// reachesStrangers completes the test later.
+// reachesStrangers completes the test later. A consumer would have to read every message to find these few, and may
+// keep no tenant-wide state.
 func mayReachStrangers(tx *entity.Tx) bool {
 	switch info := conversation.Of(tx); info.GetType() {
 	case pb.Conversation_DIRECT:

@@ -142,7 +142,8 @@ func messageReport(v *entity.View, event *entity.Event, message *pb.MessageSent)
 }
 
 // messageEvidence copies a message. A view-once image is only for staff, or else a tribe's moderator could keep
-// one by reporting it.
+// one by reporting it. A forwarded message is copied too, or else its sender could destroy the evidence by deleting
+// the original.
 func messageEvidence(v *entity.View, event *entity.Event, message *pb.MessageSent) *pb.CaseEntry {
 	content := message.Content.CloneVT()
 	entry := trust.MessageEvidence(v, event, message, content)

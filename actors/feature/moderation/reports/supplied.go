@@ -14,7 +14,8 @@ import (
 )
 
 // The server cannot read encrypted messages, and does not store the messages of rooms, so the reporter supplies
-// them. The functions in this file run on the reporter's entity.
+// them. The functions in this file run on the reporter's entity. Signing the messages of rooms would prevent forged
+// reports there, but add work to every message.
 
 const (
 	// maxPayloadBytes is the encryption protocol's limit for a payload.

@@ -9,7 +9,8 @@ import (
 )
 
 // A copy is written in attempts. Each attempt starts from the beginning with new objects, and only the latest
-// can finish, so neither a crash nor a former cluster leader can corrupt the copy.
+// can finish, so neither a crash nor a former cluster leader can corrupt the copy. The case refers to the objects
+// directly, outside the blob index, so that a tenant's file quota cannot block a hold.
 
 const (
 	// A pending copy is requested again after half its age, clamped to this range.

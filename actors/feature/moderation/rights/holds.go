@@ -159,7 +159,8 @@ func expire(tx *entity.Tx, req *pb.ExpireDataCopiesRequest) (*pb.HoldsResponse, 
 	return &pb.HoldsResponse{}, nil
 }
 
-// beforeFinishCase deletes the copies of a case that has just been closed.
+// beforeFinishCase deletes the copies of a case that has just been closed. Copies exist only in open cases, because
+// staff must find a hold to renew it, and queues list only those.
 func beforeFinishCase(tx *entity.Tx, req *pb.FinishCaseRequest) error {
 	c := trust.Cases.Edit(tx)
 	if c.State != pb.Case_CLOSED || req.After != 0 {

@@ -11,7 +11,8 @@ import (
 )
 
 // An appeal is the case whose ID is the sanction's ID, so there can be only one. Its first entry holds the
-// user's text and a copy of the sanction. Copies of the original evidence follow.
+// user's text and a copy of the sanction. Copies of the original evidence follow. They are copies because the original
+// case can expire first.
 
 const (
 	// appealPeriod is how long after the decision a sanction that has ended can be appealed.

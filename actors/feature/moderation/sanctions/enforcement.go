@@ -46,7 +46,8 @@ func checkContact(v *entity.View, _ *pb.CheckContactRequest) (*pb.LimitCheckResp
 }
 
 // setDelisted leaves the conversation's settings alone. Admins therefore have nothing to change back, and
-// lifting the sanction restores the conversation with its name and username.
+// lifting the sanction restores the conversation with its name and username. A delisting has no duration, because its
+// timer would be erased with the owner's account.
 func setDelisted(tx *entity.Tx, req *pb.SetDelistedRequest) (*pb.SetDelistedResponse, error) {
 	if !conversation.Info.Has(tx) {
 		return &pb.SetDelistedResponse{}, nil

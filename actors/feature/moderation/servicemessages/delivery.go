@@ -75,7 +75,8 @@ func sendBatch(tx *entity.Tx, req *pb.SendServiceBatchRequest) (*pb.ServiceMessa
 	return &pb.ServiceMessageAck{}, nil
 }
 
-// takeUsers returns up to limit user numbers, and the request that continues after them.
+// takeUsers returns up to limit user numbers, and the request that continues after them. No entity lists a tenant's
+// users, so a broadcast scans each store. A directory would add a tell to every sign-up and erasure.
 func takeUsers(tx *entity.Tx, req *pb.SendServiceBatchRequest, limit int) ([]uint64, *pb.SendServiceBatchRequest, error) {
 	if req.From == 0 {
 		n := min(limit, len(req.Users))

@@ -38,7 +38,8 @@ func isSecurity(category pb.ServiceMessage_Category) bool {
 	return category == pb.ServiceMessage_SECURITY || category == pb.ServiceMessage_INCIDENT
 }
 
-// chatOf returns a user's service chat, which need not exist.
+// chatOf returns a user's service chat, which need not exist. It is a type of conversation, because an official
+// account would have a dialog with every user, and need exceptions in blocks, message requests, tokens and encryption.
 func chatOf(v entity.Viewer, userID string) entity.Ref {
 	hash := binary.BigEndian.Uint64(v.KeyedHash("service chat", userID))
 	return entity.Conversation(v.Self().Tenant, max(1, hash>>(64-entity.NumberBits)))

@@ -10,7 +10,8 @@ import (
 )
 
 // A token that a server key obtains looks like any other token of the user. An account therefore never has
-// both: it loses its roles when a key gets a way to sign in, and gets none while a key's token may be valid.
+// both: it loses its roles when a key gets a way to sign in, and gets none while a key's token may be valid. Marking
+// the token would not work: every call and tell would have to carry the mark, and a new credential would shed it.
 
 const (
 	tokenMethod = "Users.Token"
