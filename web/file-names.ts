@@ -1,4 +1,6 @@
-// Names the built files, so that a small change to the source changes few of the committed files (decision 536).
+// Names the built files, so that a small change to the source changes few of the committed files. Scripts import each
+// other by name, so a hash in every name would rename most of them. In return, a browser downloads unchanged scripts again
+// after a release.
 //
 //   In dist                 URL                      Contents
 //   assets/build/chat.js    /assets/HASH/chat.js     the client's code and strings; HASH covers the whole directory

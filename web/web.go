@@ -1,5 +1,7 @@
 // Package web embeds the built web client and operator console. The output of `make web` is
 // committed, so that building the server needs only Go.
+//
+// The client shares its origin with the API and the WebSocket, so it needs no CORS settings and no second certificate.
 package web
 
 import (

@@ -13,6 +13,7 @@ var errNotInPortal = entity.DefineError(entity.Denied, "not_for_developer_accoun
 
 // portalMethods lists the services and methods that developers and their support staff can call. Anyone can
 // sign up as a developer, so none of them may find or contact another user, or store files.
+// Privacy defaults would not be enough, because each new feature could add a way to reach a stranger.
 var portalMethods = []string{
 	"Apps", "Developers",
 	"Accounts", "Ages.Declare", "Ages.Get", "Consents", "Credentials", "DataRights", "Devices", "Processors", "Terms",

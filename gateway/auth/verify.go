@@ -193,6 +193,9 @@ type verifiedToken struct {
 // check is costly work before authentication. Above the limit, tokens are rejected unchecked. HS256 tokens are still
 // checked, which costs almost nothing, so that an attacker behind the same NAT cannot lock out the users of the
 // built-in sign-in.
+//
+// A limit per network alone would let forged tokens for one tenant affect the others. A limit per tenant alone would let
+// any outsider stop its sign-ins.
 var failureRate = ratelimit.Rate{Each: 100 * time.Millisecond, Burst: 100}
 
 type failureKey struct {

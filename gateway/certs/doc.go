@@ -7,5 +7,7 @@
 // certificate stays in use. Certificates are ordered in the background, never during a client's handshake.
 //
 // github.com/caddyserver/certmagic orders, stores and renews ACME certificates (RFC 8555), using the
-// TLS-ALPN-01 challenge (RFC 8737).
+// TLS-ALPN-01 challenge (RFC 8737). That challenge needs no second port. certmagic accepts no HTTP client, so its
+// requests bypass package outbound, which is safe because only the operator chooses the ACME server. Renewals follow
+// the system clock. certmagic does not watch files, so this package reloads those itself.
 package certs

@@ -12,8 +12,9 @@ import (
 )
 
 // The keys of TLS 1.3 session tickets are derived from the certificate's private key and the date. A session therefore
-// resumes after a restart, and on every server with the same certificate (decision 542). This keeps forward secrecy,
-// because each resumption includes a new key exchange (RFC 8446 §4.2.9).
+// resumes after a restart, and on every server with the same certificate. Gateways store nothing but already have that
+// key, so no other secret must be distributed. This keeps forward secrecy, because each resumption includes a new key
+// exchange (RFC 8446 §4.2.9).
 //
 // A TLS 1.2 ticket contains the secret of its recorded traffic, so it is encrypted with a random key of this process.
 

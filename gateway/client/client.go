@@ -1,5 +1,6 @@
 // Package client adapts the Go SDK's package transport to the server's own types, for the command-line tools, the
-// demo, the load generator and tests. Apps should use the SDK in sdk/go instead.
+// demo, the load generator and tests. Apps should use the SDK in sdk/go instead. It is not in internal, which the
+// load generator may not import.
 //
 // Over WebSocket (ws, wss), a Client reconnects and recovers missed events. Over raw TCP (tcp, tls), it does not.
 // To resume, dial again with the old connection's [Client.Positions] in Config.Known.

@@ -26,4 +26,5 @@
 //
 // [InternalServer] serves health checks over TCP, and operator endpoints such as profiles and
 // backups on a Unix socket. The console is the only web page that may call them (console.go).
+// It is in this package because it shares many unexported identifiers with Server.
 package httpapi

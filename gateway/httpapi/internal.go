@@ -66,6 +66,9 @@ type InternalDeps struct {
 // serves health to any client, and metrics to clients with the metrics token. All other endpoints
 // expose data or change state, so they need the Unix socket, where the kernel identifies the user.
 // A link issued there gives a browser access to some of them (console.go).
+//
+// A token on the TCP port would be weaker: any local account can reach that port, and can listen on it and steal the
+// token while the server is down. Metrics have a token only because Prometheus cannot use a Unix socket.
 type InternalServer struct {
 	deps    InternalDeps
 	pages   map[string]fasthttp.RequestHandler // by path

@@ -16,6 +16,9 @@ import (
 
 // UserHeader names the user that a server key acts as. If the header is absent, the key acts as the
 // tenant.
+//
+// Keys use the same methods as users, because a separate API for backends would duplicate every method and miss many of
+// their rules.
 const UserHeader = "Kith-User"
 
 // A KeyObserver is called for each request with a valid server key. allowed is false if the key's IP allowlist rejects

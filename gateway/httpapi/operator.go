@@ -33,6 +33,7 @@ const portHeader = "Kith-Port"
 
 // DataDirHeader carries the data directory that a CLI command targets, as a percent-encoded absolute path.
 // A server that uses a different directory responds with 421 Misdirected Request (RFC 9110 §15.5.20).
+// Commands find the server by address, so one meant for a test copy could otherwise erase a user in production.
 const DataDirHeader = "Kith-Data-Dir"
 
 // maxSocketPath is the maximum portable length of a Unix socket path, in bytes.

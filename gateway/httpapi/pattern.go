@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// A pattern is a parsed Route.Path.
+// A pattern is a parsed Route.Path. http.ServeMux is not used, because it cannot match a wildcard after a prefix,
+// as in "/bot{token}".
 type pattern []segment
 
 // A segment is literal text, optionally followed by a wildcard.

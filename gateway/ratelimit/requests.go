@@ -119,6 +119,8 @@ const (
 
 	// CPU-bound requests cost one token per timePerToken of worker time beyond freeTime. The allowance
 	// keeps cheap requests from being charged for delays on a busy machine.
+	// Worker time is wall-clock time, because reading a thread's CPU time takes two system calls. On an
+	// overloaded machine, harmless requests can therefore still be charged.
 	timePerToken, freeTime = 5 * time.Millisecond, 50 * time.Millisecond
 
 	// maxDebt caps how long expensive requests, which are charged after they run, can delay a user's next

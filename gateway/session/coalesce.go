@@ -24,7 +24,7 @@ const (
 
 	// In a conversation with more than promptTypingMembers, a typing indicator waits for the session's next
 	// write, or for the first Tick after typingDelay. In kith load day, such indicators outnumber message
-	// deliveries.
+	// deliveries. Sending them only to users who have the chat open would need a new request in every client.
 	promptTypingMembers = 16
 	typingDelay         = time.Second
 )

@@ -8,7 +8,8 @@ import (
 )
 
 // Most channels are up to date and need no recheck. A session packs each such channel into 8 bytes, so
-// that an idle client with 200 conversations uses little memory.
+// that an idle client with 200 conversations uses little memory. Storing nothing for an idle channel would not
+// work: clients ignore events on channels that were not announced to them, and recover only those whose position they know.
 
 // compactChannel is an up-to-date channel packed into 8 bytes: the log id, then the low bits of the
 // position. These bits suffice to recognize the next event: the session receives every event that

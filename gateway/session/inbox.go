@@ -9,8 +9,11 @@ import (
 )
 
 // An Inbox passes events and the replies to commands from the publishing goroutine to one event loop, in order. The
-// loop encodes them and fills its sessions' send queues, so that fan-out uses all cores (kith load day, decision 543).
+// loop encodes them and fills its sessions' send queues, so that fan-out uses all cores (kith load day).
 // It is safe for concurrent use.
+//
+// The publishing goroutine still finds the sessions. With an index in each loop, every commit would wake every loop,
+// and every loop would look up every member.
 type Inbox struct {
 	length atomic.Int32 // of queued.deliveries
 

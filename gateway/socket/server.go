@@ -216,7 +216,7 @@ func (s *Server) Drain(ctx context.Context) error {
 }
 
 // The tick rate scales with the number of connections, from minTicks to maxTicks per second. Ticks wake
-// threads: at a fixed 40 per second, an idle server used 7% of a VM core.
+// threads, so a fixed high rate would waste CPU time on an idle server.
 const (
 	// connsPerTick is the target number of connections checked per tick. It keeps ticks short and spreads
 	// out pings.

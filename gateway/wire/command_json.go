@@ -10,6 +10,7 @@ import (
 const maxCommandDepth = MaxDepth + 4
 
 // parseJSONCommand parses a JSON command. It ignores unknown fields for compatibility with newer SDKs.
+// The Centrifuge library's decoder is not used, because its results alias the input.
 func parseJSONCommand(line []byte) (*protocol.Command, error) {
 	s := scanner{b: line, max: maxCommandDepth, loneSurrogates: true}
 	c := new(protocol.Command)

@@ -12,7 +12,9 @@ import (
 )
 
 // One response can hold the messages of many users, so only its structure is compressed. Private values are copied
-// unchanged, and do not affect each other's size (decision 541).
+// unchanged, and do not affect each other's size. Otherwise, a sender who watches the network could test guesses of
+// other users' messages (CRIME). Exempting only responses with credentials would not be enough, because a message can
+// contain a sign-in code.
 
 // minCompressedBytes is the size above which a response is compressed. A smaller one fits in one packet anyway.
 const minCompressedBytes = 1 << 10

@@ -5,7 +5,8 @@
 // and never refers back to them. It uses the fixed Huffman codes, so one byte cannot change the code of another.
 // See Paulsen et al., "Debreach: Mitigating Compression Side Channels via Static Analysis and Transformation", ASE 2019.
 //
-// The size of the output still shows the number of private bytes, and how many of them are 0x90 or above.
+// The size of the output still shows the number of private bytes, and how many of them are 0x90 or above. Such bytes
+// take nine bits, so text in a non-Latin script grows by up to an eighth. Go's DEFLATE libraries cannot exclude ranges.
 package deflate
 
 import (

@@ -2,6 +2,9 @@
 // uploads and downloads. It does not reconnect, retry or store anything. Most apps should use package kith instead.
 //
 // It accepts any protobuf message and imports no generated types, so it also works with a server's custom features.
+//
+// It does not build on centrifuge-go, which cannot start at a given position, and can block forever if a connection
+// drops during a write.
 package transport
 
 import (

@@ -87,7 +87,7 @@ export const laneOf = ({ request }: OutboxItem) => request.to_conversation_id ??
 
 /**
  * isProtective reports whether an item may restrict access, as a block or a privacy change does. Later
- * items in all lanes wait for it.
+ * items in all lanes wait for it, so that a message never overtakes a ban.
  */
 export const isProtective = (item: OutboxItem) =>
   /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(item.method);

@@ -1,4 +1,5 @@
 // Stores the files of outbox items. `file:ID` describes a file, and `chunk:ID:N.` holds its bytes in base64.
+// The bytes are copied because the original may be gone after a restart. Storages hold JSON, so a file takes a third more space.
 
 import type { Core } from './core.ts';
 import { KithError } from './errors.ts';

@@ -17,7 +17,10 @@ import { showUpdateRequired } from './start-screens.tsx';
 /** foreground is true while the app is on screen. */
 export const foreground = signal(true);
 
-/** A call or a live location needs the connection in the background too. */
+/**
+ * A call or a live location needs the connection in the background too. Through it, the phone learns at once that another
+ * device has stopped the sharing or withdrawn consent.
+ */
 const needsConnection = computed(
   () => foreground.value || (activeCall.value?.phase ?? 'ended') !== 'ended' || sharedHere.value.length > 0,
 );

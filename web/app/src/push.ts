@@ -1,4 +1,5 @@
 // Push notifications through FCM and APNs. The system displays them, because the app runs no code while it is closed.
+// A data-only FCM message would reach the app only while its web view is running.
 
 import { Capacitor } from '@capacitor/core';
 import { Network } from '@capacitor/network';

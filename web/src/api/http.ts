@@ -139,6 +139,8 @@ export function refreshToken(who = session()): Promise<string> {
  * unanswered returns the request ID of the pending refresh, storing `id` if there is none. It uses the
  * Cache API because another tab can acquire the lock before it sees a localStorage write. It throws if the
  * Cache API is unavailable, as on plain HTTP.
+ *
+ * A fixed ID would need no storage, but the server would then never detect a copy of the browser's profile.
  */
 async function unanswered(name: string, id: string): Promise<string> {
   const cache = await caches.open(name);

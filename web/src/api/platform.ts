@@ -1,4 +1,5 @@
 // What differs between a browser and the Kith app. The app in web/app fills in `nativeApp` before it loads the client.
+// In the build for browsers, `nativeApp` is the constant undefined, so the bundler removes its uses.
 
 import type { OwnLiveResponseItem, PushAddress, PushAddressProvider } from '@kith/sdk/types';
 import type { ReadonlySignal } from '@preact/signals';

@@ -1,5 +1,6 @@
 // Defends against double-clickjacking, in which another site opens this app under the pointer between two
-// clicks. See decision 296.
+// clicks. One rule covers every button, because confirmations for single buttons would always miss one. It does not stop
+// social engineering, so friendships, rooms and QR codes still ask for confirmation.
 
 /**
  * How long the page must be visible and free of clicks before it accepts one, in ms. Browsers use the same

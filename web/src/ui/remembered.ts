@@ -1,4 +1,5 @@
 // Keeps a screen's state while the user is elsewhere. The state is in memory, so a reload resets it.
+// Hidden screens are not kept mounted, because each would hold its messages in the DOM and its subscriptions on the server.
 
 import { signal, type Signal } from '@preact/signals';
 import { useCallback } from 'preact/hooks';

@@ -4,6 +4,9 @@ import Foundation
 ///
 /// They are generated from the .proto files. A field that the server omits is zero, empty or nil. Set at most one field of
 /// a `oneof`, such as the `text` or `image` of ``Content``.
+///
+/// Other services are left out, because Swift compiles every type. The nesting keeps `Text` and `Image` from conflicting
+/// with SwiftUI.
 public enum API {}
 
 /// A method with its request and response types. ``API`` lists the common ones.

@@ -4,7 +4,7 @@ import Foundation
 /// The actor that owns the SDK's mutable state. Code between its suspension points is atomic.
 ///
 /// It runs on its own serial queue, so calls start in the order in which they were made, and blocking storage does not
-/// occupy Swift's cooperative threads.
+/// occupy Swift's cooperative threads. All clients in a process share that queue.
 @globalActor
 public actor KithActor {
     public static let shared = KithActor()

@@ -1,4 +1,5 @@
 // Runs the engine's worker in the one tab that holds a Web Lock, and connects it to the server.
+// Two engines on one key store would corrupt its ratchets.
 
 import { effect } from '@preact/signals-core';
 import type { Core } from '../core.ts';

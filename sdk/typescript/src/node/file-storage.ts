@@ -2,6 +2,8 @@
 //
 // The first record is the number of records that the last compaction wrote after it, which reveals a truncated
 // file. Every other record is one atomic batch: a list of [key, value] for writes and [key] for deletions.
+//
+// It avoids SQLite, so that the package needs no native module and also works in Node.js versions without node:sqlite.
 
 import { createHash } from 'node:crypto';
 import { copyFile, mkdir, open, readFile, rename, rm, writeFile, type FileHandle } from 'node:fs/promises';

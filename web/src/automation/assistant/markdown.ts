@@ -1,5 +1,8 @@
 // Prepares a model's answer for display. The answer is untrusted, so links and images become plain text in
 // the form "label (URL)". The tree has two additional tags: "think" for reasoning, and "cite" for citations.
+//
+// Anyone who can write to a chat can inject instructions into the model that reads it, and a fetched image or a disguised
+// link could then leak the chat. A user who opens a displayed URL still sends the data in it.
 
 import { parseDocument, plainText, type MarkdownNode } from '../../components/text/markdown-tree.ts';
 

@@ -14,7 +14,7 @@ import { strings } from './strings.ts';
 
 /**
  * An answer's sources, or undefined while loading. A citation without a matching source renders as plain
- * text.
+ * text. A source's message is loaded as the viewer, never taken from the answer.
  */
 type Sources = readonly AnswerSource[] | undefined;
 

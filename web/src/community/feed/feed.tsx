@@ -140,7 +140,8 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
 
 /**
  * useFresh returns the keys of posts published since the feed loaded. They are shown when the user taps
- * "New posts".
+ * "New posts". Inserting them would shift what the user is reading, and all members of a large tribe would fetch
+ * each post at once.
  */
 function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
   const keys = useSignal<readonly string[]>([]);

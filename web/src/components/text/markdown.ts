@@ -1,5 +1,6 @@
 // Converts typed Markdown to text with entities, and back for editing. Parsing only ever deletes markers,
-// so whitespace, backslashes, headings, lists and HTML stay as typed.
+// so whitespace, backslashes, headings, lists and HTML stay as typed. Full CommonMark would rewrite ordinary
+// chat text, such as "2*3*4" and "# 1". There are therefore no backslash escapes either.
 //
 // Two entity types exist only in a text field. "marker" covers a marker that a command inserted, and
 // "literal" covers characters that must not be read as markers.

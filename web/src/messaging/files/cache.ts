@@ -1,4 +1,5 @@
 // LRU cache of downloaded files. It is memory-only, so no files remain after the page closes.
+// A stored cache would outlive the user's removal from a chat. Offline, the client therefore shows only placeholders.
 
 import type { FilePlace } from '@kith/sdk/types';
 

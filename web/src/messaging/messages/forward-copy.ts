@@ -1,5 +1,6 @@
 // Forwards from or to an encrypted chat. Files are downloaded and uploaded again, so that a copy shares no ID or key
-// with its original.
+// with its original. A shared file would show the server that the chats are related, and would expire with the original.
+// The server can still compare the sizes and times of the two transfers.
 
 import { lastSeq, type Message } from '@kith/sdk/log';
 import type { AlbumItem, Content, Image, Media, Text } from '@kith/sdk/types';

@@ -1,4 +1,5 @@
 // Turns a name that was typed or pasted after an @ into a mention, as if it had been chosen from the suggestions.
+// The server notifies only for mention entities, because resolving names would cost it a lookup on every send.
 
 import type { Content, TextEntity } from '@kith/sdk/types';
 import { connected } from '../../api/socket.ts';

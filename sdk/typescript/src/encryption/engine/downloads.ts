@@ -24,7 +24,7 @@ const retryDelay = { first: second, longest: 10 * minute };
 /** fullRetryDelay is how long to wait for the user to free space outside this app. */
 const fullRetryDelay = hour;
 
-/** backfillKey marks a store in which every file has been queued. Version 1.0 downloaded none. */
+/** backfillKey marks a store in which every file has been queued. A store without it can hold messages whose files were never downloaded. */
 const backfillKey = 'files-queued';
 
 const damaged = () => new EngineError('invalid', 'decryption_failed');

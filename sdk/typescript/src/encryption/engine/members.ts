@@ -56,7 +56,7 @@ export function repeatNotice(ctx: Context, chat: Chat) {
 }
 
 function setMembers(ctx: Context, chat: Chat, users: string[]) {
-  const before = (chat.notices && chat.users) || [ctx.me]; // Version 1.0 stored users without notices.
+  const before = (chat.notices && chat.users) || [ctx.me]; // A chat stored without `notices` has announced no member.
   const added = users.filter((user) => !before.includes(user));
   const removed = before.filter((user) => !users.includes(user));
   chat.users = users;

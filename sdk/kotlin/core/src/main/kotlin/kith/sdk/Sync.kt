@@ -35,7 +35,12 @@ import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
 
-/** Keeps the cache up to date with `Dialogs.Sync` and live events. See docs/sync.md. */
+/**
+ * Keeps the cache up to date with `Dialogs.Sync` and live events. See docs/sync.md.
+ *
+ * A live event is applied only if it is complete and next in its log. A sync supplies all others, so one mechanism handles
+ * gaps, reconnects and edits without content. Centrifuge's recovery is not used.
+ */
 internal class Sync(private val client: KithClient) : Connection.Listener {
     private val cache get() = client.cache
     private val requests = Channel<Unit>(Channel.CONFLATED)

@@ -20,7 +20,7 @@ internal class Secret(val part: Int, val word: ByteString, val proof: ByteString
     val response: ByteArray get() = proof.substring(WORD_BYTES / 2).toByteArray()
 }
 
-/** An X25519 key for a single connection. */
+/** An X25519 key for a single connection. It uses Bouncy Castle, because Android 8.0 lacks X25519. */
 internal class EphemeralKey(private val key: ByteArray = ByteArray(KEY_BYTES).also(SecureRandom()::nextBytes)) {
     val publicKey = ByteArray(KEY_BYTES).also { X25519.generatePublicKey(key, 0, it, 0) }
 

@@ -179,6 +179,7 @@ class Proximity private constructor(private val client: KithClient) {
     /**
      * Reports a changed cell, and the encounters of periods that have ended. This is automatic while the client is online.
      * Also call it from a periodic background job, because the server accepts encounters for only a day.
+     * An earlier report would reveal the time of an encounter.
      */
     suspend fun sync(): Unit = exclusively {
         if (stale) refresh()
