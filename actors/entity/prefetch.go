@@ -12,6 +12,9 @@ import (
 //
 // Prefetch does nothing on a single store, so fetch must not affect the query's result. It runs inside
 // View.Unlimited, so that items beyond the page cannot make the query fail.
+//
+// Loading a list in batches instead would change its cursors, which must not reveal hidden items, and would make
+// a single store load items that the page does not show.
 func Prefetch[T any](v *View, items iter.Seq[T], limit int, fetch func(T)) {
 	if !v.prefetches() || limit <= 0 {
 		return

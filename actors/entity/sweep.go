@@ -209,6 +209,7 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 
 // sweepLastChange replaces the log's last event with a tombstone if it is an expired change. The row cannot
 // be deleted, because it stores the log's position. It returns when the change expires, or zero.
+// Emitting a new event instead would make every idle chat look changed. A device that missed only this change must sync.
 func (tx *Tx) sweepLastChange() (next time.Time) {
 	seq := tx.head.Seq
 	if seq == tx.head.Message {

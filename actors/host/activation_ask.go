@@ -15,7 +15,7 @@ const (
 	// askTimeout limits the total time that a job waits for answers. It is shorter than client timeouts.
 	askTimeout = 3 * time.Second
 	// holdTimeout limits how long a call waits behind its sender's earlier calls. With the sender's rate
-	// limit, this also caps the number of held calls.
+	// limit, this also caps the number of held calls. Later calls can overtake one that timed out.
 	holdTimeout = 10 * time.Second
 	// maxHeldWhenBusy limits the held calls per sender once held jobs fill half of the mailbox.
 	maxHeldWhenBusy = 4

@@ -106,6 +106,7 @@ const (
 	backfillHandleTimeout = time.Hour
 	// maxStuck is how long a consumer retries an unreadable journal row before skipping it. It lets an
 	// operator repair the store after a weekend. The journal grows in the meantime.
+	// The wait survives restarts, and kith_host_consumer_lag shows it. Webhooks miss the events of a skipped row.
 	maxStuck = 3 * 24 * time.Hour
 )
 

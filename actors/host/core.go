@@ -80,7 +80,8 @@ type Config struct {
 	Listener  Listener // nil discards events
 	Log       *slog.Logger
 
-	// ClockSpeed, if greater than 1, speeds up the server's time by this factor. Timeouts are unaffected.
+	// ClockSpeed, if greater than 1, speeds up the server's time by this factor. Timeouts, retries and rate
+	// limits use real time, because a busy machine would otherwise miss every deadline.
 	ClockSpeed uint16
 
 	// Consumers maps the name of each entity.Consumer to its handler.

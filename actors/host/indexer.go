@@ -28,6 +28,9 @@ type IndexStore interface {
 // An indexer is the consumer that maintains the search index. Unlike other consumers, it reads the journal
 // in pages and stores its progress in the index, atomically with its rows and jobs. The index is therefore
 // consistent after a crash, and each node of a cluster can have its own.
+//
+// An ordinary consumer moves late events to the outbox, which at peak load would cost a row per message. The main
+// store also records the indexer's position, so an index that missed events, or belongs to another store, is discarded.
 type indexer struct {
 	replica *Replica
 	*entity.Consumer

@@ -17,6 +17,7 @@ import (
 
 // Daily storage budgets keep one account or tenant from filling the disk that all tenants share.
 // Every Step runs on the leader, which counts the bytes in memory.
+// Durable counters would add a write to every message, and a token bucket could not show who wrote the most today.
 
 var (
 	accountWriteBytes = policy.NewInt("account_daily_write_bytes", 16<<20, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
@@ -188,6 +189,7 @@ func (a *accountCounters) remaining(r resource, c *entity.Call, budget int64) in
 
 // isBudgeted reports whether a device, a bot or a server key caused the call, through any method. Work that the
 // server does in a user's name, such as queuing a notification, is free because other users cause it.
+// Such work needs a bound of its own, such as expiring rows, a quota, or a queue of fixed length.
 func isBudgeted(c *entity.Call) bool { return c.Caller.Number != 0 && c.Caller.Device != "" }
 
 // isServerWork reports whether the call is an internal one that must not wait for its caller's earlier work: it

@@ -13,6 +13,9 @@ import (
 // This file charges the duration of each slow Step to its caller as soon as the Step ends. The other
 // limits are not enough: features limit rows rather than time, and the gateway charges a request only on
 // completion and cannot see its tells.
+//
+// Tells are never delayed, because other users' tells are queued behind them. Short Steps and timers without a caller
+// are not charged, so they must be cheap. The time is wall-clock time, so a CPU-starved server rejects calls sooner.
 
 var slowTimePerMinute = policy.NewDuration("slow_request_time_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"dev": policy.Unlimited, "bench": policy.Unlimited},

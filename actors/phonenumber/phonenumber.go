@@ -1,6 +1,7 @@
 // Package phonenumber normalizes phone numbers and numeric codes as people type or paste them.
 // Sign-in, contacts, profiles and token claims all use it, so every spelling of a number has the
-// same hash. The numbering plans come from libphonenumber.
+// same hash. The numbering plans come from libphonenumber, so update it when a country changes the
+// length of its numbers.
 package phonenumber
 
 import (

@@ -10,7 +10,7 @@ import (
 
 // profiles lists the built-in profiles. Their values are declared with each policy key.
 var profiles = []string{
-	"standard", // the default value of every key
+	"standard", // the default value of every key; each other product requires a date of birth or expires data
 	"kaliu",
 	"baba",
 	"easemob",
