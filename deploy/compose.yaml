@@ -1,4 +1,4 @@
-# Runs a public server with a certificate from Let's Encrypt. See "Containers" in README.md.
+# Runs a public server with a certificate from Let's Encrypt. See "Use Docker" in docs/install.md.
 name: kith
 services:
   kith:

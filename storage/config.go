@@ -135,7 +135,8 @@ func setDefault[T comparable](v *T, to T) {
 }
 
 // Tuning for two cores and small rows. Measured on a 2-core machine with
-// BenchmarkCommit, BenchmarkGet and BenchmarkScan.
+// BenchmarkCommit, BenchmarkGet and BenchmarkScan. Level sizes and the block format keep Pebble's defaults: in
+// BenchmarkLevels, no variant saves more than about 1 µs per message without slower reads or more memory.
 const (
 	memTables       = 4  // memtables before writes stall; absorbs bursts during a slow flush
 	bloomBitsPerKey = 10 // 1% false positives

@@ -13,6 +13,7 @@ import (
 
 // rowCache is a write-through cache of the key ranges that were read recently. A read in Pebble searches every memtable
 // and level, which would dominate work that reads a few rows of many entities, such as push notifications.
+// It holds encoded rows. With decoded rows or replies, one query could change what another user sees.
 //
 // Keys with the same first kv.PartitionBytes form a partition, which is the unit of eviction. A scan that crosses
 // partitions, as in a backup, always reads the store. The cache holds only the newest version of each range, so an

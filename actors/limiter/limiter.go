@@ -9,7 +9,8 @@
 //   - The last quarter is reserved for parties that hold little or nothing.
 //
 // This is the dynamic threshold of Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
-// Switches" (1998), applied to a hierarchy.
+// Switches" (1998), applied to a hierarchy. Equal fixed shares would waste most of a pool when tenants are many and
+// idle. Preemption is not possible, because a request that has been sent cannot be taken back.
 package limiter
 
 import (

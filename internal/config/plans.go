@@ -65,7 +65,8 @@ func (d *decoder) policyValues(dst reflect.Value, value any, key string) {
 }
 
 // applyPlan sets a plan's values in a tenant's policy. Sections are decoded in alphabetical order, so the
-// plans are known before the tenants.
+// plans are known before the tenants. An unknown plan is an error, because ignoring it could change retention
+// periods and delete data.
 func (d *decoder) applyPlan(p *policy.Policy, name, key string) {
 	switch plan, ok := d.config.Plans[name]; {
 	case ok:

@@ -7,7 +7,8 @@ import (
 	"kith/actors/user"
 )
 
-// DevelopersTenant holds the accounts of the developer portal.
+// DevelopersTenant holds the accounts of the developer portal. It is an ordinary configured tenant, so that
+// sign-in, support, export and erasure need no special code. Every rule for the default tenant must skip it.
 const DevelopersTenant = "developers"
 
 // freePlan is the default of Platform.Plan.

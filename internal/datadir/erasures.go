@@ -22,14 +22,16 @@ import (
 // only by their numbers, which are hashes. It also lists deleted tenants.
 //
 // The data directory and the backup directory each hold a copy. The effective list is the union of all
-// copies, so a lost or stale copy is harmless. Copies are always replaced atomically.
+// copies, so a lost or stale copy is harmless. Copies are always replaced atomically, at about 75 bytes per entry.
+// The list is outside the store, because a restore rolls the store back.
 const ErasedFile = "erased.txt"
 
 // checksumWord starts a list's checksum line. That line comes first so that truncation cannot remove it. A
 // list without a checksum is assumed to be edited by hand.
 const checksumWord = "crc32 "
 
-// An Erasure is an entry in the erasure list.
+// An Erasure is an entry in the erasure list. It matches an account by its exact creation time. Comparing with
+// the time of the erasure would spare an account that was created while the clock was ahead.
 type Erasure struct {
 	At        int64  // in Unix milliseconds
 	User      uint64 // user number; zero if the whole tenant was deleted

@@ -1,4 +1,5 @@
 // Package doctor probes a server through its public addresses, as a client would. It backs `kith doctor`.
+// The checks run inside the server, so that they use its real settings, user and sandbox.
 package doctor
 
 import (

@@ -2,6 +2,8 @@
 //
 // Each node evaluates the events that it sees, in memory. The console and the Prometheus rules in
 // internal/monitor/alerts.yml report the same alerts, so the thresholds exist only here.
+// Stored events would let every failed sign-in write to one hot entity. Thresholds are counts, because an attacker
+// could improve a ratio of failed to successful sign-ins with their own account.
 package intrusion
 
 import (

@@ -54,7 +54,8 @@ type Mark struct {
 // Values of Mark.What.
 const Start, Backup = "start", "backup"
 
-// history is the chart data that survives a restart. It contains no personal data.
+// history is the chart data that survives a restart. It contains no personal data. The server keeps it, because
+// a page would start collecting only after an incident.
 type history struct {
 	Points map[string][]Point `json:"points"` // by span, oldest first
 	Marks  []Mark             `json:"marks"`

@@ -32,6 +32,8 @@ func gcPercentFor(liveBytes, bytesPerSecond float64) int {
 }
 
 // TuneMemory sets the GC target and memory limit, unless GOGC or GOMEMLIMIT overrides them.
+// It does not ask for huge pages, which would save about 6%, because it would have to find the Go heap in the
+// process's memory map.
 func TuneMemory(getenv func(string) string, root fs.FS) {
 	if getenv("GOGC") == "" {
 		debug.SetGCPercent(maxGCPercent)

@@ -41,7 +41,8 @@ type service struct {
 	StopAt stopStage
 }
 
-// A stopStage is a step of shutdown. Within a stage, services stop in reverse list order.
+// A stopStage is a step of shutdown. Within a stage, services stop in reverse list order. Shutdown is not simply
+// the reverse of startup: file transfers end before clients are drained, and health checks outlive the host.
 type stopStage int
 
 const (

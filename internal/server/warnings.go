@@ -44,6 +44,7 @@ func (n *Node) readTenants() (names []string, err error) {
 }
 
 // missingTenants returns an error if the store contains data for a tenant that is not configured.
+// The server still starts, because removing one tenant must not stop the rest.
 func (n *Node) missingTenants() error {
 	if warnings := n.Config.MissingTenantWarnings(n.storedTenants); len(warnings) > 0 {
 		return errors.New(strings.Join(warnings, "; "))

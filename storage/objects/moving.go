@@ -12,7 +12,8 @@ import (
 )
 
 // Moving is a Store whose objects are being moved from a directory to another store. It writes new objects to
-// the destination, and reads and deletes objects in both places.
+// the destination, and reads and deletes objects in both places. The directory can only shrink, so a move needs no
+// final pause. Copying before the switch would miss the uploads made until the last node restarts.
 type Moving struct {
 	from *folder
 	to   Store
