@@ -88,7 +88,8 @@ func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 	return false
 }
 
-// AlbumItem returns an album item, or ErrAlbumItemNotFound if it is missing or hidden from the caller.
+// AlbumItem returns an album item, or ErrAlbumItemNotFound if it is missing or hidden from the caller. Items are
+// reported individually, so that a case identifies the uploader, preserves the image and removes nothing else.
 func AlbumItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, error) {
 	if _, _, err := PostOrPlaceholder(v, key.Seq); err != nil {
 		return nil, err

@@ -150,7 +150,8 @@ func mayKeepOriginal(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent)
 	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // In all other cases, the author was erased.
 }
 
-// isRetainable reports whether nothing requires a message's content to be deleted before a new entry expires.
+// isRetainable reports whether nothing requires a message's content to be deleted before a new entry expires. These
+// exclusions leave the author's erasure as the only other deletion that must find an entry.
 func isRetainable(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
 	return sent.Forwarded == nil && !sent.Content.GetImage().GetOnce() && outlivesEntry(tx, message, sent)
 }

@@ -13,7 +13,8 @@ import (
 const maxBots = 20
 
 // BotReadsMessages reports whether m is a bot that sees all new messages from users. A bot in a channel must
-// be an admin, because the other subscribers are hidden.
+// be an admin, because the other subscribers are hidden. Such a bot bypasses EgressFilter, because a moderator bot
+// that spammers can opt out of is useless.
 func BotReadsMessages(v entity.Viewer, m *pb.Member) bool {
 	if !entity.IsBot(m.GetUserId()) || !isCurrent(m) {
 		return false
@@ -27,7 +28,8 @@ func botSees(v entity.Viewer, bot *pb.Member, seq uint64, author string, sent *p
 	return botSeesMessage(v, bot.UserId, botReadsAll(v, bot, seq), author, sent)
 }
 
-// botReadsAll reports whether privacy mode was off for a bot at seq, and still is.
+// botReadsAll reports whether privacy mode was off for a bot at seq, and still is. A promotion does not reveal
+// earlier messages, which were written while the member list said that the bot had no access.
 func botReadsAll(v entity.Viewer, bot *pb.Member, seq uint64) bool {
 	return seq > max(bot.Since, bot.ReadsAfter) && BotReadsMessages(v, bot)
 }
@@ -105,7 +107,8 @@ func requireBotAccess(v entity.Viewer, bot *pb.Member) error {
 	return nil
 }
 
-// CurrentBots returns the bots that are current members.
+// CurrentBots returns the bots that are current members. They are listed in the row that every command already
+// loads, so a chat without bots does no extra work.
 func CurrentBots(v entity.Viewer) (bots []*pb.Member) {
 	for _, number := range Of(v).GetBots() {
 		m, _ := Members.Get(v, pb.MemberKey{User: number})

@@ -19,7 +19,8 @@ var PreSendEnabled = policy.NewBool("pre_send", false, policy.Setting[bool]{Serv
 // PreSend runs the tenant's pre-send callbacks on validated content. It returns c itself, a validated
 // replacement, or the error for a refusal. seq is the message that is edited, or 0.
 //
-// Call it after checking the caller, and before storing anything: hooks must see only the replacement.
+// Call it after checking the caller, and before storing anything: hooks must see only the replacement. An After
+// hook would be too late for a rewrite, because other hooks have already seen the text.
 func PreSend(tx *entity.Tx, c *pb.Content, seq uint64) (*pb.Content, error) {
 	if !NeedsPreSend(tx) {
 		return c, nil

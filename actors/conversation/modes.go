@@ -21,8 +21,8 @@ func RequireUnprotected(v entity.Viewer, seq uint64) error {
 // protection of their post.
 //
 // In a direct conversation, protection set by the peer applies only if m has participated and m's side has
-// been open at some point since it was set. It does not cover messages exchanged with an erased user whose
-// ID the peer reuses.
+// been open at some point since it was set. Otherwise a stranger could protect an abusive message request
+// from being forwarded. It does not cover messages exchanged with an erased user whose ID the peer reuses.
 func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
 	if IsThread(v) {

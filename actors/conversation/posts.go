@@ -11,7 +11,8 @@ import (
 
 // A post is a message in a tribe or on a page. It is stored like any other message, so files, polls,
 // edits, export and erasure work unchanged. Membership alone does not grant access to a post: a Reader
-// checks every read, as part of the conversation's ReadScope.
+// checks every read, as part of the conversation's ReadScope. Keeping restricted text in a separate row would not
+// help, because a block can restrict any post in a tribe.
 
 // Like is the reaction that counts as a like: a red heart with the emoji variation selector that keyboards
 // add.

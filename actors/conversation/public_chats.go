@@ -37,6 +37,10 @@ func IsVisitor(v entity.Viewer) bool {
 // RequireReaderOrVisitor is like RequireReader, but also accepts a visitor, whose member number is 0 unless
 // they are a former member. Read messages through the returned scope: View.ReadScope covers only the
 // caller's membership. The scope is empty on error.
+//
+// A query must opt in by calling it, so sync, search, export and assistants still require membership. A chat is
+// public only from the seq at which it got its username, because its members wrote in private. Hiding that history
+// only from non-members would not help, because anyone can join.
 func RequireReaderOrVisitor(v *entity.View) (*pb.Member, entity.ReadScope, error) {
 	me, err := RequireReader(v)
 	switch {

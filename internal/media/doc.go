@@ -13,4 +13,8 @@
 //
 // Cleaning removes the metadata that devices add. It does not stop a sender from hiding data in pixels,
 // compressed data or a color profile. Documents keep their metadata.
+//
+// Cleaning uses allowlists because devices keep finding new places for locations. Raw images cannot be cleaned, because
+// they depend on their maker notes. There is no HEIC or AVIF decoder: the available one embeds LGPL code, and needs
+// seconds and almost 500 MiB for one photo, so the web client converts these images.
 package media

@@ -11,7 +11,8 @@ import (
 const maxBoxes = 1 << 18
 
 // boxReader reads an ISO base media file (ISO/IEC 14496-12) with package mp4, within limits.
-// It does not use mp4.ReadBoxStructure, which fails on trailers and decodes ftyp and keys boxes of any size.
+// It does not use mp4.ReadBoxStructure, which fails on trailers and decodes ftyp and keys boxes of any size. That
+// tree walk also has no resource limits, and does not support HEIF item boxes.
 type boxReader struct {
 	*container
 	bytesLeft int64 // payload bytes that may still be decoded

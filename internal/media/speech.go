@@ -29,7 +29,7 @@ type Speech struct {
 
 // SpeechOf extracts the audio from a recording or video, and discards the pictures and metadata. It
 // returns ErrNotSpeech if the file is corrupt, unsupported or has no audio track, ErrSpeechTooLarge, or an
-// error from r.
+// error from r. The sender supplies a message's duration, so SpeechOf counts the audio frames itself.
 func SpeechOf(r io.ReaderAt, size int64) (Speech, error) {
 	var s Speech
 	c := &container{r: r, size: size, partsLeft: maxBoxes}

@@ -12,11 +12,13 @@ import (
 )
 
 // Quotas are fixed numbers, and their sum can exceed the disk. The disk is therefore also divided by the limiter's
-// rule, which needs no setting: the space for files is what they use plus what is free.
+// rule, which needs no setting: the space for files is what they use plus what is free. A default quota that is
+// computed at setup would miss resized disks.
 
 const (
 	// diskParts limits an account, or a developer with all their apps, to a fifth of the space for files. Two abusers
-	// then leave a full share for a third party, outside the reserve.
+	// then leave a full share for a third party, outside the reserve. The pools' rule, half of what the others leave,
+	// does not fit, because files stay for months and early abusers would keep most of the disk.
 	diskParts = 5
 	// tenantReserveParts reserves the last 1/16 of the space for files for tenants that hold less than 1/16.
 	tenantReserveParts = 16

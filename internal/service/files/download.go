@@ -14,7 +14,7 @@ import (
 )
 
 // recheckInterval is how often a download rechecks access, so that a removed member is cut off within a
-// second.
+// second. That is why downloads pass through the server: a presigned S3 URL would stay valid.
 const recheckInterval = 500 * time.Millisecond
 
 // A Size selects an image or one of its thumbnails.

@@ -64,7 +64,8 @@ func (u *upload) confirm(length uint64) error {
 }
 
 // requireOwnership returns errTakenOver if the upload has advanced on another node. The upload lock cannot
-// prevent that, because it is local to this node.
+// prevent that, because it is local to this node. Two different chunks for one offset that reach two nodes within
+// one commit can still be mixed, which corrupts only the uploader's own file.
 func (u *upload) requireOwnership() error {
 	if !u.clustered() {
 		return nil

@@ -13,7 +13,8 @@ import (
 // BenchmarkPush.
 const (
 	// One generation of the cache can grow to 1/generationShare of the memory, and at least to minGenerationBytes.
-	// With 64 GiB, it holds a million users with 50 dialogs each.
+	// With 64 GiB, it holds a million users with 50 dialogs each. A stored total instead of this cache would cost a
+	// write per member and message.
 	generationShare    = 64
 	minGenerationBytes = 8 << 20
 	// dialogBytes is the memory of one cached count.

@@ -20,7 +20,9 @@ const (
 	// maxPerPool limits a tenant's concurrent attempts per provider. At 50 ms per request, it allows 1,280
 	// notifications per second.
 	maxPerPool = 64
-	// streamsPerCore and maxStreamsPerPool raise that limit for multiplexed providers, to about what the machine can compose.
+	// streamsPerCore and maxStreamsPerPool raise that limit for multiplexed providers, to about what the machine can
+	// compose. With a high fixed limit, a small machine would compose so many notifications at once that users' own
+	// queries would wait.
 	streamsPerCore    = 32
 	maxStreamsPerPool = 1024
 	// maxStreams limits the attempts of all tenants at multiplexed providers.

@@ -90,7 +90,9 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	return resp, err
 }
 
-// openWith creates or reopens the conversation with other, whose privacy rules gave the answer said.
+// openWith creates or reopens the conversation with other, whose privacy rules gave the answer said. The dialog is
+// created on opening, although lists omit a request without messages, because the first message would otherwise
+// need an ask.
 func openWith(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) (*pb.OpenDirectResponse, error) {
 	me := tx.Caller().User
 	exists := conversation.Info.Has(tx)

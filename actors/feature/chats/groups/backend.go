@@ -21,6 +21,8 @@ const (
 	maxDialogsScanned = 1500
 )
 
+// add fails if one user is rejected, so that callers need not inspect a partial result. It skips adults' privacy
+// settings, because a server key could join as the user anyway.
 func add(tx *entity.Tx, req *pb.AddGroupMembersRequest) (*pb.AddGroupMembersResponse, error) {
 	switch _, _, err := require(tx); {
 	case err != nil:

@@ -117,7 +117,7 @@ func needsApproval(v entity.Viewer, link *pb.InviteLink) bool {
 }
 
 // tokenOf derives a link's token. The hash includes the creation time, because link IDs can be reused
-// after a backup is restored.
+// after a backup is restored. The token is never stored, because it would appear in every backup and export.
 func tokenOf(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink) string {
 	id := strconv.FormatUint(uint64(key.Id), 10)
 	secret := v.KeyedHash("link"+v.Policy().LinkSecret, v.Self().String(), id, strconv.FormatInt(row.At, 10))

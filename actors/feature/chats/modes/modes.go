@@ -1,6 +1,9 @@
 // Package modes implements two per-conversation privacy settings: discreet mode, which hides a
 // member's read receipts and typing, and protection against forwarding. The receipts, typing and
 // messages features enforce them.
+//
+// Both settings are stored in the conversation, so that they apply as soon as they are acknowledged. A setting sent
+// from the user's entity would arrive later.
 package modes
 
 import (

@@ -27,7 +27,8 @@ const (
 
 // requireGuest returns a synthetic Member for the caller, so that the usual rights checks apply. It
 // rejects banned users and users blocked by the owner, who may not have been unsubscribed yet. Both get
-// the same error.
+// the same error. Without the owner's block acting as a ban, everyone except the owner would see the blocked user's
+// messages.
 func requireGuest(v entity.Viewer) (*pb.Member, error) {
 	_, standing, err := conversation.RequireNotBannedFromRoom(v, v.Caller().User)
 	if err != nil {

@@ -1,5 +1,8 @@
 // Package catchup summarizes unread messages without a language model. log_range.go reads the
 // messages that the caller may see, and rank.go selects the highlights.
+//
+// Summaries are computed on each read, because a stored one would keep showing content after a revocation, a block
+// or a change to a post's audience.
 package catchup
 
 import (

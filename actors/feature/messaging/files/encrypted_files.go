@@ -14,7 +14,8 @@ import (
 
 // An encrypted file's row is in the blob index, and its uploader has a second row for the quota.
 // Nothing may record who downloads or deletes a file, or exactly when it was uploaded, so the commands in this file
-// have no request IDs and set only anonymous timers.
+// have no request IDs and set only anonymous timers. A quota total per account and day would reveal nearly as much
+// as the second row, and could not find the files to erase.
 
 var encryptedFileTTL = policy.NewDuration("encrypted_file_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
 	About: "is how long the attachments of encrypted chats are stored, unless file_ttl is shorter. They are deleted at the following midnight (UTC). " +

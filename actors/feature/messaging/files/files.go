@@ -10,6 +10,9 @@
 // The attachments of encrypted chats have no conversation (encrypted_files.go). A case keeps reported
 // files independently of their owner (evidence.go), and the blob index keeps those that outlive their owner's account
 // (orphans.go). quotas.go counts the bytes of each account and tenant.
+//
+// The owner counts references, not a consumer, because quotas must be exact and erasure must find all of a user's
+// files.
 package files
 
 import (

@@ -17,7 +17,8 @@ const (
 	// minWeight is the minimum quota charge per file, which also limits the number of files.
 	minWeight = 16 << 10
 	// closeWait is the grace period between marking a file as unsendable and deleting it. It lets the Use
-	// tell of a just-accepted message arrive, which normally takes milliseconds.
+	// tell of a just-accepted message arrive, which normally takes milliseconds. If the tell takes longer, the message
+	// loses the file.
 	closeWait = 10 * time.Second
 	// filesBatch limits the files or messages that one Step updates. A message has up to 20 files.
 	filesBatch = 40

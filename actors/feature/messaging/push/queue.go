@@ -61,7 +61,8 @@ func deviceOf(v entity.Viewer, id string) (d device, ok bool) {
 }
 
 // enqueue queues notifications for a range of messages. It writes nothing if they are suppressed or were
-// already sent.
+// already sent. It reads the conversation first, because a blocked sender could otherwise displace other
+// notifications.
 func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
