@@ -62,7 +62,7 @@ func (t *Tenant) CanBeDefault() bool {
 func (t *Tenant) PolicyChanges() uint64 { return t.policyChanges }
 
 // A Registry holds an immutable snapshot of all tenants. Lookups take no lock. The zero value is an empty
-// Registry.
+// Registry. A change copies the snapshot's pointers. A tenant's state is not freed when it becomes idle again.
 type Registry struct {
 	mu      sync.Mutex // serializes Update; guards labels
 	labels  int        // number of tenants that were given their own label
