@@ -1,5 +1,7 @@
 // Package notices stores a user's activity notifications and decides when they alert. Other
-// features create them with conversation.Notify, and the push feature delivers them.
+// features create them with conversation.Notify, and the push feature delivers them. One feature stores all notices,
+// so that each cause is retracted in the same way, and no feature can trigger unlimited alerts. A withdrawn notice
+// stays as a tombstone, so that deleting and reposting does not alert again.
 //
 // causes.go tracks the events that a notice aggregates, and alerts.go rate-limits alerts. people.go
 // serves the separate list of notices about people, which user.AddPersonNotice creates.

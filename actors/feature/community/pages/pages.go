@@ -1,5 +1,6 @@
 // Package pages lets users follow each other. Each user has a page, a conversation in which only
-// they post. Followers are its members, and each user's entity also lists the pages they follow.
+// they post. Followers are its members, and each user's entity also lists the pages they follow. Millions of followers
+// could not be rows of one user's entity, and a conversation already has posts, reactions and files.
 //
 // pages.go creates pages and lists follows, follow.go handles follow requests and blocks, counts.go
 // maintains follower counts, and minors.go rechecks follows after an age correction.
