@@ -44,6 +44,8 @@ func HasPremiumFeatures(v entity.Viewer) bool { return !PremiumEnabled.Of(v) || 
 
 // Limit returns this user's value of a key that is declared with Setting.Premium. Check it only when usage
 // grows, because a user whose premium has expired can be over the limit.
+//
+// Only limits that the user's own entity enforces can have a premium value.
 func Limit(v entity.Viewer, key policy.Int) int {
 	if IsPremium(v) {
 		return key.PremiumOf(v)

@@ -4,6 +4,8 @@
 // Senders pass their data to Use.Admit first, so an undeclared field is never sent. The exceptions
 // send a single value: a file to S3, and a hash prefix to the breached-password check. The list of
 // recipients is derived from the running configuration (internal/config/processors.go).
+//
+// A handwritten list would be outdated as soon as the configuration changes.
 package processors
 
 import (
@@ -59,6 +61,8 @@ func (u *Use) Title() string { return u.title }
 // Admit returns an error if data contains a field that u does not declare. data must be a struct, a
 // pointer to a struct, a map with string keys or a slice of names. Struct fields are matched by JSON name
 // and are checked even when empty, so any test that sends the struct catches an undeclared field.
+//
+// It checks field names, not values, so a whole event counts as one field.
 func (u *Use) Admit(data any) error {
 	for _, name := range namesIn(reflect.Indirect(reflect.ValueOf(data))) {
 		if !slices.ContainsFunc(u.keys, func(k key) bool { return k.name == name }) {

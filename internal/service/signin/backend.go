@@ -59,6 +59,8 @@ func (rq *request) setUserPassword(req *pb.SetUserPasswordRequest) (*pb.SetUserP
 }
 
 // storeUserPassword hashes the password before it creates the user, so that an overload leaves no user without one.
+//
+// Only the length is checked, because existing backends register passwords such as "123".
 func (rq *request) storeUserPassword(req *pb.SetUserPasswordRequest) error {
 	c := &pb.Credential{Method: pb.Credential_PASSWORD, Name: backendPasswordPrefix + rand.Text()}
 	err := rq.hash("", func() (err error) {

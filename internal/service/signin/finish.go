@@ -274,6 +274,9 @@ func IsGeneratedID(id string) bool {
 
 // newUserID derives an opaque ID for a user who signs up with a login name. The ID is in the name's shard, so that
 // signing in needs only one replica set. Finding it takes 64 attempts on average.
+//
+// An index of names in the account's shard would also cover names that are added later, but a lookup would query
+// all shards.
 func (rq *request) newUserID(name, nonce string) string {
 	shard := entity.Name(rq.Number, name).Shard()
 	for attempt := 0; ; attempt++ {

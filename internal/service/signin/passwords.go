@@ -178,6 +178,8 @@ func (rq *request) breached(password string) (found bool) {
 
 // guessCounter returns the name of the entity that counts the password guesses for name. It is in the shard of near,
 // which the sign-in needs anyway.
+//
+// There is no fallback counter for an unavailable shard, because it would multiply an attacker's guesses.
 func (rq *request) guessCounter(near entity.Ref, method pb.Credential_Method, name string) string {
 	for attempt := 0; ; attempt++ {
 		counter := rq.sealed("guesses", method.String(), name, strconv.Itoa(attempt))

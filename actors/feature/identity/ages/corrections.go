@@ -37,6 +37,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	return &pb.CorrectAgeResponse{Band: age.Band}, nil
 }
 
+// eraseUnderage is separate from correct, so that no date of birth is stored while the decision awaits approval.
 func eraseUnderage(tx *entity.Tx, _ *pb.EraseUnderageRequest) (*pb.EraseUnderageResponse, error) {
 	until := tx.Now().Add(user.AgeRetryDelay.Of(tx)).UnixMilli()
 	for key := range user.Devices.Scan(tx, nil) {

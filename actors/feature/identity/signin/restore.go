@@ -10,6 +10,8 @@ import (
 // An owner who cannot recover their account signs up again and contacts support. Privacy staff then move the
 // new account's login name to the lost account. Signing up has verified that name, so staff never handle an
 // address or a secret.
+//
+// It also needs neither an anonymous support form nor a recovery secret.
 func restoreAccessOutcome() trust.Outcome {
 	return trust.Outcome{
 		Kinds: []pb.Case_Kind{pb.Case_RIGHTS},
