@@ -20,6 +20,8 @@ import (
 //
 // A change only marks cards as stale. They are refetched in rounds, at most once per roundInterval, and
 // never on an event loop or the publishing goroutine.
+//
+// Stored subscriptions would cost two rows and a tell each, and every change of a privacy rule would have to update them.
 
 const (
 	personChannel = "p:"

@@ -151,7 +151,8 @@ func (s *Server) HTTP() net.Listener { return s.httpListener }
 func (s *Server) Connections() int { return int(s.open.Load()) }
 
 // AcquireLongPoll counts an HTTP long poll toward MaxConnections, or returns false if there is no room. Long
-// polls can use only half of the limit, so that they cannot lock out other clients.
+// polls can use only half of the limit, so that they cannot lock out other clients. A separate budget would raise
+// the open file limit that every server needs, even without bots.
 func (s *Server) AcquireLongPoll(party limiter.Party) (release func(), ok bool) {
 	lease, err := s.longPolls.Take(party, 1)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"kith.example/sdk/go/transport"
 )
 
-// The disconnect codes that need special handling. See docs/requests.md.
+// The disconnect codes that need special handling. See docs/api.md.
 const (
 	closeTokenExpired = 3005
 	closeTooSlow      = 3502 // sent by older servers; terminal in the protocol, but a poor network can cause it

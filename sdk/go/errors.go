@@ -11,7 +11,7 @@ import (
 // Code is the general class of an [Error].
 type Code string
 
-// The server's error codes. See docs/requests.md.
+// The server's error codes. See docs/api.md.
 const (
 	CodeInvalid      Code = "invalid"
 	CodeUnauthorized Code = "unauthorized"

@@ -1,4 +1,4 @@
-// Reads the operator's settings for a build of the app. See docs/app-build.md.
+// Reads the operator's settings for a build of the app. See docs/mobile-app.md.
 
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

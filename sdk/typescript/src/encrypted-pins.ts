@@ -1,5 +1,8 @@
 // Records which chats this device must encrypt, whatever the server says later. It is a copy of the encryption
 // engine's record that can be read synchronously, and it also works before the engine has loaded.
+//
+// A client that waited for the server's `encrypted` flag would send plaintext if the server omitted it. A pinned chat takes the
+// path of every encrypted chat, so drafts, files and previews need no rules of their own.
 
 import { isAssistant, isBot, type Dialog } from './dialog.ts';
 

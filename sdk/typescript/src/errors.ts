@@ -1,4 +1,4 @@
-/** Problem is an error as the server sends it. See docs/requests.md. */
+/** Problem is an error as the server sends it. See docs/api.md. */
 export interface Problem {
   code?: string;
   reason?: string;

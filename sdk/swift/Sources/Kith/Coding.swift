@@ -1,6 +1,6 @@
 import Foundation
 
-/// Encodes and decodes Kith's JSON, as described in docs/requests.md.
+/// Encodes and decodes Kith's JSON, as described in docs/api.md.
 enum JSON {
     static func encode(_ value: some Encodable) throws -> Data {
         let encoder = JSONEncoder()

@@ -34,7 +34,7 @@ final class Connection {
         }
     }
 
-    /// See "Disconnects" and "Error codes" in docs/requests.md.
+    /// See "Handle disconnects" and "Handle errors" in docs/api.md.
     private enum Codes {
         static let tokenExpired = [109, 3005]
         static let tokenInvalid = [101, 3500]

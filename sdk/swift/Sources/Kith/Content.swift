@@ -69,7 +69,7 @@ extension API.Content {
 
 /// Entities count UTF-16 code units, but Swift's strings count characters. For example, 👍 is one character and two units.
 extension API.TextEntity {
-    /// Creates an entity for a range of `text`. See "Format text" in docs/client.md for the types and their values.
+    /// Creates an entity for a range of `text`. See "Format text" in docs/api.md for the types and their values.
     public init(type: String, range: Range<String.Index>, in text: String, value: String = "") {
         let units = NSRange(range, in: text)
         self.init(type: type, offset: units.location, length: units.length, value: value)

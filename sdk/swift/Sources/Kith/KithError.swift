@@ -12,7 +12,7 @@ import Foundation
 ///
 /// The only other error that the SDK throws is `CancellationError`, if the calling task is canceled.
 public struct KithError: LocalizedError, Equatable, Sendable {
-    /// A class of errors. The server's codes are described in docs/requests.md.
+    /// A class of errors. The server's codes are described in docs/api.md.
     public struct Code: APIEnum, CustomStringConvertible {
         public let rawValue: String
         public var description: String { rawValue }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// One line from the server, in Centrifuge's JSON protocol (docs/client.md): a reply, a push or a ping.
+/// One line from the server, in Centrifuge's JSON protocol (docs/api.md): a reply, a push or a ping.
 struct Frame: Sendable {
     struct Header: Decodable {
         struct Failure: Decodable {

@@ -34,7 +34,7 @@ public protocol WebSocket: Sendable {
 
 /// The server has closed a WebSocket.
 public struct WebSocketClosed: Error {
-    /// The close frame's code. See "Disconnects" in docs/requests.md.
+    /// The close frame's code. See "Handle disconnects" in docs/api.md.
     public let code: Int
 
     public init(code: Int) {

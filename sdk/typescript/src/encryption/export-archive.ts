@@ -3,7 +3,7 @@
 import { BlobReader, BlobWriter, TextWriter, ZipReader, ZipWriter } from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { KithError } from '../errors.ts';
 
-/** Manifest is the `manifest.json` of the server's export. See docs/import.md. */
+/** Manifest is the `manifest.json` of the server's export. See docs/privacy.md. */
 interface Manifest {
   files: { path: string; bytes: number; sha256: string }[];
 }

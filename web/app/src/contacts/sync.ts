@@ -1,4 +1,4 @@
-// Uploads the changes in the phone's address book when the app is opened. See docs/people.md.
+// Uploads the changes in the phone's address book when the app is opened. See docs/privacy.md.
 
 import { CapacitorContacts } from '@capgo/capacitor-contacts';
 import { effect, signal, untracked } from '@preact/signals';

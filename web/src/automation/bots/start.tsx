@@ -43,7 +43,10 @@ export const BotStartBar = ({ dialog: d }: { dialog: Dialog }) => (
   />
 );
 
-/** BotDeepLink is the screen at #/@username?start=parameter. It sends nothing until the user presses Start. */
+/**
+ * BotDeepLink is the screen at #/@username?start=parameter. It sends nothing until the user presses Start, even in an
+ * existing chat, so that a web page cannot identify a visitor by redirecting them to its bot.
+ */
 export function BotDeepLink({ id, parameter }: { id: string; parameter: string }) {
   const busy = useSignal(false);
   const start = async () => {

@@ -1,5 +1,5 @@
 // Maps terminal disconnect codes to the reason shown on the sign-in screen. Codes below 3000 come from the
-// SDK; the rest are defined in docs/requests.md and gateway/session.
+// SDK; the rest are defined in docs/api.md and gateway/session.
 
 import { codeRestored, codeSessionAge } from '../../api/core.ts';
 import { codeExpired, codeSignedOut } from '../../api/socket.ts';

@@ -1,5 +1,5 @@
 // Connects Leaflet to Preact. Leaflet handles the projection, tiles, shapes and gestures. Preact renders the
-// pins and controls.
+// pins and controls. Leaflet is several times smaller than MapLibre, and needs no WebGL.
 
 import './trusted-types.ts'; // Must run before Leaflet.
 import { useSignal } from '@preact/signals';

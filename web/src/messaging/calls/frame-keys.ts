@@ -1,5 +1,7 @@
 // The keys that encrypt media frames in an SFU call. Each participant creates the keys for the media that it
 // sends. See "Larger calls" in docs/calls.md.
+//
+// A shared key would need a leader. Each departure costs every device one Olm message per peer, which limits a call to 50 people.
 
 /** keyringSize is the number of key indexes. Each frame carries the index of its key. */
 export const keyringSize = 16;

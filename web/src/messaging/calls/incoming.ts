@@ -1,4 +1,7 @@
 // Tracks the calls of the user's conversations, and decides which of them ring.
+//
+// A browser's tabs are one device to the server, and a connection cannot move between tabs. So all tabs show an incoming call,
+// and Web Locks choose the one that rings and keep a second one from joining.
 
 import { computed, effect, signal } from '@preact/signals';
 import { call } from '../../api/socket.ts';

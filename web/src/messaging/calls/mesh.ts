@@ -42,7 +42,8 @@ export function openMesh(context: CallContext): Transport {
 
 /**
  * Connection is the link to one peer. Only the later joiner makes offers, so they never collide. Every offer has
- * audio and video, so changing a track needs no negotiation.
+ * audio and video, so changing a track needs no negotiation. WebRTC's perfect negotiation would let both sides offer,
+ * but needs rollbacks when offers collide.
  */
 class Connection {
   readonly #context: CallContext;

@@ -1,5 +1,8 @@
 // Authenticates a call's participants with Olm, so that the server cannot intercept the call. See "Calls" in
 // docs/encryption-protocol.md.
+//
+// The Olm messages travel in the call's signaling, because the mailbox would store them and would need admission rules for
+// unencrypted conversations.
 
 import type { KithError } from '../../api/socket.ts';
 import type { CallParticipant, CallState } from '@kith/sdk/types';

@@ -37,7 +37,7 @@ export async function fetchCase(case_id: number, review = false): Promise<Loaded
 /** How often to refetch data for which the client gets no events, in ms. */
 export const pollInterval = 10_000;
 
-/** usePolling calls `refetch` regularly while the page is visible. */
+/** usePolling calls `refetch` regularly while the page is visible. Queues and cases send no events to reviewers. */
 export function usePolling(refetch: () => unknown, enabled = true) {
   const latest = useRef(refetch);
   latest.current = refetch;

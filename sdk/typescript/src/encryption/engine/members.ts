@@ -1,5 +1,6 @@
 // Decides who can read a conversation. `chat.users` is the only list that the engine encrypts for, and every change
-// of it is stored with a notice, before any key can leave.
+// of it is stored with a notice, before any key can leave. Member lists on screen come from it too, because a server could
+// make its own list differ.
 
 import type { RosterResponse } from '../../types.ts';
 import type { Chat, Context } from './context.ts';

@@ -1,4 +1,5 @@
 // Shows the incoming or active call, and plays its sound.
+// Calls are modal dialogs instead of a route, so that a call continues on every screen and no link can open one.
 
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { language } from '../../../i18n/index.ts';

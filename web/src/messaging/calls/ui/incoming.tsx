@@ -10,7 +10,7 @@ import { CallAvatar, callTitle, isGroup, useModal } from './common.tsx';
 import { Control } from './controls.tsx';
 import { useTone } from './sound.ts';
 
-/** Incoming asks the user to answer or decline a call. */
+/** Incoming asks the user to answer or decline a call. No button has the focus, so that keys meant for the chat cannot answer. */
 export function Incoming({ call, audible }: { call: IncomingCall; audible: boolean }) {
   const { conversation, id, caller, video } = call;
   const decline = () => declineCall(conversation, id);

@@ -1,4 +1,5 @@
 // Hooks that play call tones and detect who is speaking.
+// Tones are synthesized, so there are no sound files to load or license.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';

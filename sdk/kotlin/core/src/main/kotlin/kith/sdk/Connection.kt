@@ -267,7 +267,7 @@ internal class Connection(
         }
     }
 
-    // See "Disconnects" and "Error codes" in docs/requests.md.
+    // See "Handle disconnects" and "Handle errors" in docs/api.md.
     private companion object {
         val TOKEN_EXPIRED = setOf(109, 3005)
         val TOKEN_INVALID = setOf(101, 3500)

@@ -6,7 +6,7 @@ import com.google.gson.JsonParser
 /**
  * A failed operation. Branch on [reason] or [code], because [message] can change between versions.
  *
- * @property code One of the server's codes in docs/requests.md, or a constant of this class.
+ * @property code One of the server's codes in docs/api.md, or a constant of this class.
  * @property reason Identifies the specific error, such as `message_too_long`. It can be empty.
  * @property params The values that appear in [message], by name.
  */

@@ -49,7 +49,7 @@ internal class StallLimits {
 }
 
 /**
- * One WebSocket with Centrifuge's protocol (docs/client.md). It uses only the message types of centrifuge-java, whose client
+ * One WebSocket with Centrifuge's protocol (docs/api.md). It uses only the message types of centrifuge-java, whose client
  * hides pings, cannot abort a dead socket, and never resumes a TLS session. [onPush] receives pushes and pings.
  */
 internal class Socket(http: Http, parent: CoroutineScope, private val limits: StallLimits, private val onPush: (Reply) -> Unit) {
