@@ -1,5 +1,8 @@
 // Writes the contents of an export to the current account. It uses only ordinary API methods, so a forged
 // archive can do no more than the user can.
+//
+// Duplicates are recognized by content, because request IDs expire, and a list in one browser is not available on
+// another device. Posts from tribes go to the user's page, because the tribe may not exist on this server.
 
 import { randomId } from '../../api/session.ts';
 import { KithError, call, type Method, type Request } from '../../api/socket.ts';
