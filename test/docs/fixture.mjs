@@ -17,32 +17,41 @@ export const address = () => `127.0.0.1:${shared.server.port}`;
 export const get = async (path) => (await fetch(`http://${address()}${path}`)).text();
 export const phone = { viewport: { width: 390, height: 780 } };
 
-/** codeBlocks returns the blocks of code of a page, each with the name after its language. */
-export async function codeBlocks(page) {
-  return [...(await get(`/docs/${page}.md`)).matchAll(/^```\w+ ?(.*)\n([\s\S]*?)^```$/gm)].map(([, name, code]) => ({
-    name,
-    code,
-  }));
+/** small holds the environment variables that let several servers share a machine. */
+export const small = {
+  KITH_LISTEN__WS: '127.0.0.1:0',
+  KITH_LISTEN__INTERNAL: '127.0.0.1:0',
+  KITH_STORAGE__MIN_FREE_BYTES: '0',
+  KITH_STORAGE__MEM_TABLE_BYTES: '8MiB',
+};
+
+/** blocksIn returns the blocks of code in Markdown, each with its language and the name after it. */
+export function blocksIn(markdown) {
+  const matches = [...markdown.matchAll(/^```(\w+) ?(.*)\n([\s\S]*?)^```$/gm)];
+  return matches.map(([, language, name, code]) => ({ language, name, code }));
 }
+
+/** codeBlocks returns the blocks of code of a served page. */
+export const codeBlocks = async (page) => blocksIn(await get(`/docs/${page}.md`));
 
 export const tests = [];
 
 /** test adds a test, which gets a reader. */
 export function test(name, body) {
-  tests.push({
-    name,
-    async run() {
-      const reader = new Reader();
-      reader.dir = await mkdtemp(join(tmpdir(), 'kith-docs-'));
-      try {
-        await body(reader);
-        assert.deepEqual(reader.errors, []);
-      } finally {
-        for (const end of reader.ends.reverse()) await end();
-        await rm(reader.dir, { recursive: true });
-      }
-    },
-  });
+  tests.push({ name, run: () => withReader(body) });
+}
+
+/** withReader calls body with a new reader, and then stops what the reader started. */
+export async function withReader(body) {
+  const reader = new Reader();
+  reader.dir = await mkdtemp(join(tmpdir(), 'kith-docs-'));
+  try {
+    await body(reader);
+    assert.deepEqual(reader.errors, []);
+  } finally {
+    for (const end of reader.ends.reverse()) await end();
+    await rm(reader.dir, { recursive: true });
+  }
 }
 
 class Reader {

@@ -8,15 +8,18 @@ import WebSocket from 'ws';
 import { FakeModel } from '../../web/test/fake-model.mjs';
 import { Server } from '../../web/test/server.mjs';
 import { shared, until, Fixture } from '../../web/test/fixture.mjs';
-import { address, accessibilityViolations, codeBlocks, resolvePath, phone, test, defaultAddress } from './fixture.mjs';
-
-/** small holds the environment variables that let several servers share a machine. */
-const small = {
-  KITH_LISTEN__WS: '127.0.0.1:0',
-  KITH_LISTEN__INTERNAL: '127.0.0.1:0',
-  KITH_STORAGE__MIN_FREE_BYTES: '0',
-  KITH_STORAGE__MEM_TABLE_BYTES: '8MiB',
-};
+import {
+  address,
+  accessibilityViolations,
+  blocksIn,
+  codeBlocks,
+  defaultAddress,
+  get,
+  phone,
+  resolvePath,
+  small,
+  test,
+} from './fixture.mjs';
 
 test('the guide leads from an empty folder to a chat that loses and doubles nothing', followGuide);
 

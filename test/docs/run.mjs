@@ -3,6 +3,7 @@
 import { after, before, describe, it } from 'node:test';
 import { shared } from '../../web/test/fixture.mjs';
 import { tests } from './fixture.mjs';
+import './examples.test.mjs';
 import './guides.test.mjs';
 import './programs.test.mjs';
 import './pages.test.mjs';
