@@ -3,7 +3,7 @@ package httpapi
 import "time"
 
 // An AddCallbackRequest is the body of POST /admin/tenants/callbacks/add. The response is
-// CallbackCredentials. See docs/callbacks.md for the fields.
+// CallbackCredentials. See docs/easemob.md#add-a-callback for the fields.
 type AddCallbackRequest struct {
 	Tenant       string `json:"tenant"`
 	Kind         string `json:"kind"`

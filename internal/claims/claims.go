@@ -1,5 +1,8 @@
 // Package claims lists the promises of the privacy policies behind the profiles kaliu, baba, easemob and chatters,
 // and the evidence for each one. The list is claims.toml, and docs/claims.md is generated from it.
+//
+// The server embeds the list for `kith policy check`. It cites sentences by hash, because the texts belong to their
+// authors. A claim's script matches only parts of the output, so that an unrelated fault or profile does not fail it.
 package claims
 
 import (

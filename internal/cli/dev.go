@@ -28,7 +28,7 @@ type DevCmd struct {
 
 	Keep  bool    `help:"Use the configured data directory and keep it on exit. Default: a temporary directory."`
 	Pace  float64 `placeholder:"N" help:"Speed multiplier for simulated activity. Default: 1, or 10 with --logs."`
-	Clock uint16  `default:"1" placeholder:"N" help:"Speed multiplier for the server's clock. At 60, people nearby updates every 15 seconds and encounters appear within minutes."`
+	Clock uint16  `default:"1" placeholder:"N" help:"Speed multiplier for the server's clock. At 60, people nearby updates every 15 seconds and encounters appear within minutes. Tokens expire by that clock, so pass a long --ttl to kith token."`
 	Logs  string  `placeholder:"DIR" help:"Replay the IRC logs in this directory instead of running the demo. Each .txt file holds one day in the kith feed format."`
 	Days  int     `default:"3" placeholder:"N" help:"Number of log files to replay concurrently, each in its own group."`
 	Seed  uint64  `placeholder:"N" help:"Random seed for choosing log files and reactions. Default: random."`

@@ -117,7 +117,7 @@ func (c *EncryptionRewrapCmd) Execute(out io.Writer) error {
 	}
 	return c.print(out, "Rewrapped the keyring, and started to rotate the data key.\n"+
 		"Existing backups still need the previous holders' keys: keep those keys, but not on the data disk.\n"+
-		"If a key has leaked, also replace the signing keys. See /docs/encryption-at-rest#respond-to-a-leaked-key.", status)
+		"If a key has leaked, also replace the signing keys. See /docs/backups#respond-to-a-leaked-key.", status)
 }
 
 // EncryptionKeygenCmd creates a key file.

@@ -147,7 +147,8 @@ func requireFreePorts(cfg config.Config) error {
 }
 
 // writeJoined writes the configuration last, so that an interrupted run can be repeated. On error, it removes what
-// it has created.
+// it has created. It writes only inside the configuration's directory. Otherwise, the cluster could write anywhere as
+// root, and would duplicate certificates that another program renews.
 func (c *InitCmd) writeJoined(text []byte, files map[string][]byte, cfg config.Config) (err error) {
 	var created []string // parents before their children
 	defer func() {

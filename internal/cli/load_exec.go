@@ -10,6 +10,7 @@ import (
 )
 
 // LoadCmd delegates to kith-load (loadtest/command), which implements the load tests and their flags.
+// A separate program keeps the load generator out of the server's build.
 type LoadCmd struct {
 	Args []string `arg:"" optional:"" help:"Command and flags to pass to kith-load."`
 }

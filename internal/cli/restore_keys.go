@@ -32,7 +32,8 @@ type keyPlan struct {
 }
 
 // planKeys chooses the keyring of the restored data directory. An existing keyring is always kept, because the
-// signing keys, the certificates and a store that was moved aside still need it.
+// signing keys, the certificates and a store that was moved aside still need it. Otherwise, the source's keyring is
+// copied, because creating one would need all holders instead of the threshold.
 func (c *RestoreCmd) planKeys(cfg config.Config, from unlockedStore) (p *keyPlan, err error) {
 	isNew := !c.Rehearsal && c.Dest == cfg.DataDir && emptyStartGuard{cfg, cmp.Or(c.File, os.Getenv("KITH_CONFIG"))}.hasNeverStarted()
 	cfg.DataDir = c.Dest

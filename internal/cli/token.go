@@ -109,7 +109,8 @@ func runningSocket(cfg config.Config) (socket string, running bool) {
 // signerUnlockTimeout limits the wait for key holders if a running server can sign instead.
 const signerUnlockTimeout = 3 * time.Second
 
-// A signer issues tokens. It asks the key holders at most once, and is safe for concurrent use.
+// A signer issues tokens. It asks the key holders at most once, and is safe for concurrent use. It signs by itself
+// if it can, so that it works with a stopped server and does not distort a load test.
 type signer struct {
 	cfg    config.Config
 	unlock func() (*keyring.Keyring, error)

@@ -44,10 +44,10 @@ type Config struct {
 	// or "tel:". It is published at /.well-known/security.txt (RFC 9116). Default: none.
 	SecurityContact string `toml:"security_contact"`
 	// LinkSecret revokes all invite links and calendar addresses when you set or change it. Use at least 32 random
-	// characters, and the same value on all nodes. See /docs/encryption-at-rest. Default: none.
+	// characters, and the same value on all nodes. See /docs/backups#encryption-at-rest. Default: none.
 	LinkSecret string `toml:"link_secret"`
 	// Region is where this server stores data, as shown to users, such as "China" or "EU". If it is set, all
-	// cluster nodes, buckets and data processors must declare theirs (see /docs/regions). Default: none.
+	// cluster nodes, buckets and data processors must declare theirs (see /docs/configure#keep-data-in-one-region). Default: none.
 	Region string `toml:"region"`
 	// Processors describes the data processors that all tenants share, such as buckets, keyed by processor ID.
 	Processors map[string]processors.Label `toml:"processors"`
@@ -59,7 +59,7 @@ type Config struct {
 	Operator Operator `toml:"operator"`
 	// Storage configures the store's memory and disk usage.
 	Storage Storage `toml:"storage"`
-	// Encryption configures encryption at rest. See /docs/encryption-at-rest.
+	// Encryption configures encryption at rest. See /docs/backups#encryption-at-rest.
 	Encryption keyring.Config `toml:"encryption"`
 	// Keyring is set by Unlock, unless the data directory is not encrypted.
 	Keyring *keyring.Keyring `toml:"-"`
@@ -73,7 +73,7 @@ type Config struct {
 	LinkPreviews previews.Config `toml:"link_previews"`
 	// GIFs configures GIF search. The server sends all requests to the provider. See /docs/files.
 	GIFs gifs.Config `toml:"gifs"`
-	// Calls configures the relay for voice and video calls. See /docs/calls-operations.
+	// Calls configures the relay for voice and video calls. See /docs/install#set-up-calls.
 	Calls calls.Config `toml:"calls"`
 	// Payments configures the fake payment provider. Each bot has its own account at a real provider.
 	Payments Payments `toml:"payments"`
@@ -82,9 +82,9 @@ type Config struct {
 	// AbandonStores lets a server that has had data start again with an empty data directory. It lists the IDs of
 	// the stores to give up, which the server prints when it refuses to start. Default: none.
 	AbandonStores []string `toml:"abandon_stores"`
-	// Plans are named sets of quotas and other policy values for tenants. See /docs/plans. Default: none.
+	// Plans are named sets of quotas and other policy values for tenants. See /docs/tenants#set-quotas-with-plans. Default: none.
 	Plans map[string]Plan `toml:"plans"`
-	// Platform configures the developer portal. See /docs/platform.
+	// Platform configures the developer portal. See /docs/tenants#run-a-messaging-cloud.
 	Platform Platform `toml:"platform"`
 	// Tenants are isolated apps, each with its own users and settings. If none are configured, the server
 	// has one tenant, "demo", with the "standard" profile.
@@ -124,13 +124,13 @@ type Config struct {
 	HTTP httpapi.Config `toml:"http"`
 	// Branding replaces Kith's name and icon in the web client.
 	Branding Branding `toml:"branding"`
-	// App describes your build of the Kith app for iOS and Android. See /docs/app.
+	// App describes your build of the Kith app for iOS and Android. See /docs/mobile-app.
 	App App `toml:"app"`
 	// Map configures the street map in the web client.
 	Map httpapi.MapConfig `toml:"map"`
 	// Log configures logging to standard error.
 	Log Log `toml:"log"`
-	// Tracing configures OpenTelemetry traces of API calls. See /docs/monitoring.
+	// Tracing configures OpenTelemetry traces of API calls. See /docs/monitor.
 	Tracing tracing.Config `toml:"tracing"`
 	// ShutdownTimeout is how long the server waits for clients to disconnect during shutdown. Acknowledged
 	// writes are safe regardless of this value. Default 10s, well within the 30 seconds that orchestrators

@@ -23,7 +23,7 @@ func policyTable() string {
 	b.WriteString(`# Policy reference
 
 A policy defines a tenant's limits and rules. Each tenant starts with the defaults of its
-[profile](configuration.md#choose-a-profile), and you can override any key in the configuration file:
+[profile](configure.md#choose-a-profile), and you can override any key in the configuration file:
 
     [tenants.acme.policy]
     edit_window = "24h"

@@ -129,7 +129,7 @@ func (c Config) RequireNoStrayObjects() error {
 	used := filepath.Join(c.FilesDir(), datadir.Objects)
 	dir := filepath.Join(c.DataDir, datadir.Files, datadir.Objects)
 	if !datadir.SameFolder(dir, used) && datadir.HasAnyFile(dir) {
-		return fmt.Errorf("%s contains uploaded files, but files.dir points elsewhere; move the files there (see docs/storage.md)", dir)
+		return fmt.Errorf("%s contains uploaded files, but files.dir points elsewhere; move the files there (see docs/configure.md#limit-disk-usage)", dir)
 	}
 	return nil
 }

@@ -88,12 +88,12 @@ func template(t *testing.T) string {
 #     url = "http://127.0.0.1:11434/v1"
 #     model = "llama3.2"
 #
-# To define a plan with quotas for tenants (see /docs/plans):
+# To define a plan with quotas for tenants (see /docs/tenants#set-quotas-with-plans):
 #
 #     [plans.free]
 #     policy.tenant_users = 100
 #
-# To keep the encryption key off the data disk (see /docs/encryption-at-rest):
+# To keep the encryption key off the data disk (see /docs/backups#encryption-at-rest):
 #
 #     [encryption.holders.main]
 #     file = "/etc/kith/encryption.key"

@@ -31,7 +31,7 @@ func TestWarnings(t *testing.T) {
 }
 
 func TestWarnings_NoneForOperatingGuide(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/operating.md")
+	guide, err := os.ReadFile("../../docs/install.md")
 	must(t, err)
 	_, text, found := strings.Cut(string(guide), "```toml kith.toml\n")
 	text, _, _ = strings.Cut(text, "```")

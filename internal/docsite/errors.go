@@ -32,7 +32,7 @@ var commonReasons = []string{
 func (s *site) errorsPage() string {
 	var b markdown
 	b.line("# Error reasons\n\nEvery error has a general `code` and a specific `reason`. Each name in braces is a key of the error's `params`. " +
-		"Reasons and parameter names are stable, but messages may change. See [API requests and errors](requests.md#errors) for the format.")
+		"Reasons and parameter names are stable, but messages may change. See [API requests and errors](api.md#handle-errors) for the format.")
 	byCode := s.errorsByCode()
 	for _, code := range names(byCode) {
 		b.line("\n## %s\n\n| Reason | Message |\n| --- | --- |", code)
@@ -54,7 +54,7 @@ func (s *site) errorsByCode() map[string][]*entity.Error {
 // methodErrors writes the errors of a method, the common ones first.
 func (s *site) methodErrors(b *markdown, m *method) {
 	b.line("\n## Errors\n\nShared checks, such as authentication, rate limits and membership, can return [other reasons](errors.md). " +
-		"Handle an unknown reason by its [code](requests.md#errors).")
+		"Handle an unknown reason by its [code](api.md#handle-errors).")
 	all := s.errorTexts(m)
 	var common, other []string
 	for _, text := range all {

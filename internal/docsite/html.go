@@ -3,6 +3,7 @@ package docsite
 import (
 	"bytes"
 	"html/template"
+	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark/v2/ast"
@@ -39,19 +40,14 @@ func foldOtherErrors(article string) string {
 }
 
 // link rewrites the links under n for the served site. Links to Markdown files point to the HTML pages,
-// and method and event names link to their reference entries. Links to source files become plain text,
-// and images are removed, because the server serves neither.
+// and the names of methods, events and generated pages link to the reference. Images are removed, because the
+// server does not serve them.
 func (s *site) link(n ast.Node, written []byte) {
 	switch n := n.(type) {
 	case *ast.Link:
 		destination := n.Destination.Value(written)
 		if name, place, ok := strings.Cut(destination, ".md"); ok && !strings.Contains(name, "/") {
 			n.Destination = source.NewSingleLineValue(home+"/"+name+place, source.IdentityDecoder)
-		} else if strings.HasPrefix(destination, "../") {
-			for n.HasChildren() {
-				n.Parent().InsertBefore(n, n.FirstChild())
-			}
-			n.Parent().RemoveChild(n)
 		}
 	case *ast.Image:
 		n.Parent().RemoveChild(n)
@@ -70,10 +66,16 @@ func (s *site) link(n ast.Node, written []byte) {
 	}
 }
 
-// address returns the URL path that documents the named method or event, or "" if there is none.
+// pagePath matches the path of a page. Guides name generated pages this way, because the repository has no file to link to.
+var pagePath = regexp.MustCompile(`^/docs(/[a-z-]+(#[a-z-]+)?)?$`)
+
+// address returns the URL path that documents the named method, event or page, or "" if there is none.
 func (s *site) address(name string) string {
 	if m := s.Registry.ByName(name); m != nil && m.IsPublic() {
 		return home + "/" + name
+	}
+	if pagePath.MatchString(name) {
+		return name
 	}
 	if s.events[name] != nil {
 		return home + "/events#" + strings.ToLower(name)

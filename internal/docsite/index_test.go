@@ -18,11 +18,8 @@ const indexHeader = `<!-- Generated from chapters in docsite.go: go test ./inter
 
 # Kith documentation
 
-To build an app, start with [the first tutorial](guide.md). To deploy Kith, see [Install Kith](install.md).
-To work on Kith itself, read the [architecture overview](../ARCHITECTURE.md) and the [design decisions](decisions/README.md).
-
-Every Kith server serves these guides, along with an interactive reference for each API method and an OpenAPI
-specification. [Start a local server](../README.md#run-it) and open <http://127.0.0.1:8000/docs>.`
+Every Kith server serves these pages at ` + "`/docs`" + `, with an interactive reference for each API method. To get one, [run Kith](../README.md#run-it).
+To work on Kith itself, read the [architecture overview](../ARCHITECTURE.md).`
 
 func TestIndex_MatchesChapters(t *testing.T) {
 	var want markdown
@@ -33,7 +30,7 @@ func TestIndex_MatchesChapters(t *testing.T) {
 			if _, err := fs.Stat(docs.Files, p.Name+".md"); err == nil {
 				want.line("- [%s](%s.md): %s", p.Title, p.Name, p.About)
 			} else {
-				want.line("- [%s](http://127.0.0.1:8000%s/%s) (on a running server): %s", p.Title, home, p.Name, p.About)
+				want.line("- %s, at `%s/%s` on a running server: %s", p.Title, home, p.Name, p.About)
 			}
 		}
 	}

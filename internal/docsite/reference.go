@@ -32,7 +32,7 @@ func cell(comment string) string { return strings.ReplaceAll(prose(oneLine(comme
 
 func (s *site) indexPage() string {
 	var b markdown
-	b.line("# Build on Kith\n\n%s", summary)
+	b.line("# Kith documentation\n\n%s", summary)
 	b.line("\nGo to the API reference for [apps](index.md#api-reference), [backends](index.md#backend-api) or [staff](index.md#staff-api).")
 	for _, c := range s.chapters() {
 		b.line("\n## %s\n", c.Title)
@@ -84,7 +84,7 @@ func (s *site) methodPage(m *method) string {
 	for _, name := range m.Events {
 		as := "`publication`"
 		if class(s.events[name]) == pb.Class_SIGNAL {
-			as = "`message`, a [signal](sync.md#signals)"
+			as = "`message`, a [signal](sync.md#receive-live-events)"
 		}
 		b.line("| `%s` | %s | %s |", name, as, cell(firstSentence(s.comment(s.events[name]))))
 	}
@@ -95,7 +95,7 @@ func (s *site) methodPage(m *method) string {
 	} else if len(m.Events) == 0 {
 		b.line("This method emits no events directly.")
 	}
-	b.line("\n## Limits\n\n%s\nAll methods are subject to the [request size limit](requests.md#message-size) and to [rate limits](limits.md).",
+	b.line("\n## Limits\n\n%s\nAll methods are subject to the [request size limit](api.md#stay-within-the-limits) and to [rate limits](limits.md).",
 		s.limitsTable(m.Limits))
 	s.methodErrors(&b, m)
 	return b.String()
@@ -221,7 +221,7 @@ func codes(names []string) string { return "`" + strings.Join(names, "`, `") + "
 
 func (s *site) typesPage() string {
 	var b markdown
-	b.line("# Types\n\nThis page lists the [JSON](requests.md#json) types used in requests, responses and events. An omitted enum field defaults to the enum's first value.")
+	b.line("# Types\n\nThis page lists the [JSON](api.md#call-over-http) types used in requests, responses and events. An omitted enum field defaults to the enum's first value.")
 	for _, name := range names(s.types) {
 		b.line("\n## %s\n", name)
 		switch d := s.types[name].(type) {

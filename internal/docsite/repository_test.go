@@ -39,16 +39,12 @@ var (
 )
 
 func TestLinks_ResolveInRepository(t *testing.T) {
-	made := []string{"docs/errors.md", "docs/events.md", "docs/types.md", "docs/limits.md", "docs/proto.md", "docs/index.md"} // generated pages
 	for _, from := range written(".md") {
 		for _, link := range markdownLink.FindAllStringSubmatch(string(must(fs.ReadFile(repository, from))), -1) {
 			to, place, _ := strings.Cut(link[1], "#")
 			to = path.Join(path.Dir(from), to)
 			if link[1][0] == '#' {
 				to = from
-			}
-			if slices.Contains(made, to) {
-				continue
 			}
 			if _, err := fs.Stat(repository, to); err != nil {
 				t.Errorf("%s links to %s, which does not exist", from, to)

@@ -34,7 +34,7 @@ var sectionOrder = []section{
 	{key: customSection, Title: "App API: custom features"},
 	{key: backendSection, Title: "Backend API", about: "These methods take a [server key](backend.md#server-keys). " +
 		"With the `Kith-User` header, a key can also call the app API as a user."},
-	{key: staffSection, Title: "Staff API", about: "These services are for users with a [staff role](staff.md). " +
+	{key: staffSection, Title: "Staff API", about: "These services are for users with a [staff role](moderate.md#add-staff). " +
 		"Some of their methods, such as `Cases.Open`, are for all users. " +
 		"Staff also call `Sanctions.History`, `Sanctions.Lift`, `Ages.Review` and `Credentials.FindUser`."},
 }

@@ -105,12 +105,12 @@ func (d diagnosis) checkConfigClaim(id string) findings {
 	case "phone-sign-in":
 		return failUnless(settings.SignIn.Phone.IsSet(), "No SMS provider is configured.", "Set sign_in.phone.")
 	case "encryption-at-rest":
-		return failUnless(atRest.Protection != legal.NotEncrypted && !atRest.PlaintextFiles, "Some data is not encrypted.", "See /docs/encryption-at-rest.")
+		return failUnless(atRest.Protection != legal.NotEncrypted && !atRest.PlaintextFiles, "Some data is not encrypted.", "See /docs/backups#encryption-at-rest.")
 	case "split-key":
 		return failUnless(
 			atRest.Protection == legal.KeySplit,
 			protectionSummaries[atRest.Protection],
-			"Require several key holders. See /docs/encryption-at-rest.",
+			"Require several key holders. See /docs/backups#encryption-at-rest.",
 		)
 	case "backups":
 		current := d.backups.schedule != nil && !d.lastBackup().IsZero() && d.backupOverdue() <= backupGrace
@@ -126,7 +126,7 @@ func (d diagnosis) checkConfigClaim(id string) findings {
 	case "contact":
 		return failUnless(settings.RunBy != "", "The tenant has no contact details.", "Set run_by.")
 	case "terms":
-		return failUnless(settings.Terms != "", "Users see only Kith's built-in privacy notice.", "Set terms. See /docs/people.")
+		return failUnless(settings.Terms != "", "Users see only Kith's built-in privacy notice.", "Set terms. See /docs/privacy.")
 	case "review-rules":
 		return failUnless(
 			d.hasSetting("review") || len(d.tenant.Policy.Assistants) == 0,
@@ -140,7 +140,7 @@ func (d diagnosis) checkConfigClaim(id string) findings {
 // checkRegion requires a region whose name contains country.
 func (d diagnosis) checkRegion(country string) findings {
 	region := d.Config.Region
-	return failUnless(region != "" && strings.Contains(region, country), fmt.Sprintf("The region is %q.", region), "See /docs/regions.")
+	return failUnless(region != "" && strings.Contains(region, country), fmt.Sprintf("The region is %q.", region), "See /docs/configure#keep-data-in-one-region.")
 }
 
 func (d diagnosis) checkDeadlines() findings {

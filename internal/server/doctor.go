@@ -193,7 +193,7 @@ func (d diagnosis) checkKeys() findings {
 	summary := doctor.OK.Findingf("%s", protectionSummaries[protection])
 	if protection == legal.KeyOnDisk {
 		summary.Status = doctor.Warning
-		summary.Fix = "Put the data directory on its own volume, or move the key. See /docs/encryption-at-rest."
+		summary.Fix = "Put the data directory on its own volume, or move the key. See /docs/backups#encryption-at-rest."
 	}
 	return slices.Concat(findingsOf(severity, d.encryptionNotices()), findings{summary}, findingsOf(doctor.Warning, d.keyReminderNotices()))
 }

@@ -19,7 +19,7 @@ func (n *node) binary() string {
 	return cmp.Or(*upgradeFrom, *program)
 }
 
-// upgrade restarts one process at a time with the new binary, as docs/cluster.md describes. Gateways may be upgraded
+// upgrade restarts one process at a time with the new binary, as docs/upgrade.md describes. Gateways may be upgraded
 // before or after the nodes, so one goes first and the others last.
 func (tb *testbed) upgrade(t *tally) error {
 	h := tb.record()

@@ -66,9 +66,9 @@ func TestAIAPI_GuideRunsAsPrinted(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl")
 	s, _, env := withAssistant(t)
-	_, _, guide := get(t, s.url("/docs/ai.md"))
+	_, _, guide := get(t, s.url("/docs/assistants.md"))
 	script := ""
-	for _, block := range regexp.MustCompile("(?ms)^```(sh|js) \\S+\n(.*?)^```$").FindAllStringSubmatch(string(guide), -1) {
+	for _, block := range regexp.MustCompile("(?ms)^```(sh|js) (?:agree|grant|ask.mjs)\n(.*?)^```$").FindAllStringSubmatch(string(guide), -1) {
 		if block[1] == "sh" {
 			runIn(t, env, "bash", "-ec", block[2])
 		} else {

@@ -55,7 +55,7 @@ func TestBotsInterop_AiogramCoversGuide(t *testing.T) {
 
 // supportedByGuide returns the methods and updates in the "Supported" columns of the guide.
 func supportedByGuide(t *testing.T) (names []string) {
-	guide, err := os.ReadFile(filepath.Join(repository, "docs/telegram-bot-api.md"))
+	guide, err := os.ReadFile(filepath.Join(repository, "docs/bots.md"))
 	must(t, err)
 	tables := regexp.MustCompile(`(?s)\| Supported \|.*?\n\n`).FindAllString(string(guide), -1)
 	if len(tables) != 2 {

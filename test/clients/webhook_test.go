@@ -236,7 +236,7 @@ func TestWebhook_GuideReceiverRejectsForgeries(t *testing.T) {
 	requireNode(t)
 	program, err := os.ReadFile("npm/receiver.mjs")
 	must(t, err)
-	guide, err := os.ReadFile(repository + "/docs/webhooks.md")
+	guide, err := os.ReadFile(repository + "/docs/backend.md")
 	must(t, err)
 	if !strings.Contains(string(guide), string(program)) {
 		t.Error("npm/receiver.mjs is not in the guide to webhooks as it stands")

@@ -21,6 +21,12 @@ import {
   test,
 } from './fixture.mjs';
 
+/** tutorial returns the blocks of the tutorial's two parts. */
+async function tutorial() {
+  const [app, community] = (await get('/docs/tutorial.md')).split('\n## Add a community\n').map(blocksIn);
+  return { app, community };
+}
+
 test('the guide leads from an empty folder to a chat that loses and doubles nothing', followGuide);
 
 test('the app of the guide works with the defaults of a public server', (reader) =>
@@ -32,7 +38,7 @@ async function followGuide(reader, server) {
   Object.assign(reader.env, small);
   reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
   await reader.runs(`'${resolvePath('../../sdk/typescript/pack')}' 0.1.0 . && mv kith_*.tgz kith-sdk.tgz`);
-  for (const { name, code: written } of await codeBlocks('guide')) {
+  for (const { name, code: written } of (await tutorial()).app) {
     const code = written
       .replace('kith dev --keep', server ?? '$&')
       .replace(':8000', `:${network.port}`)
@@ -85,7 +91,7 @@ async function followGuide(reader, server) {
 /** community saves the community guide's code, configured for a server, and returns its exports and output. */
 async function community(reader, port) {
   await reader.hasSDK();
-  for (const { name, code } of await codeBlocks('community'))
+  for (const { name, code } of (await tutorial()).community)
     await reader.adds(name, code.replace(':8000', `:${port}`));
   const guide = await import(`${reader.dir}/community.mjs`);
   const connect = (token) => {
@@ -227,7 +233,7 @@ test('with message requests, a buyer is limited until the backend accepts for th
 
 test("the import guide's history is imported once", async (reader) => {
   const { runs } = await backend(reader);
-  const code = Object.fromEntries((await codeBlocks('import-history')).map((b) => [b.name, b.code]));
+  const code = Object.fromEntries((await codeBlocks('import')).map((b) => [b.name, b.code]));
   await reader.adds('history.jsonl', code['history.jsonl']);
   const command = code.import.replace('kith import', `$& --addr ${defaultAddress}`);
   assert.match(await runs(command), /created\n\nMessages imported: 4\. Already imported: 0\. Files uploaded: 1 /);
@@ -296,7 +302,7 @@ test('the server says what the transcript says', async (reader) => {
   });
   await until(1, async () => (await shared.server.call(token, 'Dialogs.List')).dialogs?.length);
   const values = { token, group };
-  const transcript = (await codeBlocks('client'))
+  const transcript = (await codeBlocks('api'))
     .filter((b) => b.name === 'transcript')
     .map((b) => b.code)
     .join('');
@@ -340,7 +346,7 @@ test('the client without an SDK answers each message once, also those that it ha
   await reader.hasPackages();
   await reader.adds(
     'echo.mjs',
-    (await codeBlocks('client')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`),
+    (await codeBlocks('api')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`),
   );
   reader.env.KITH_TOKEN = shared.server.token('echo', 'bot');
   await reader.starts('node echo.mjs', /connected/);
@@ -386,7 +392,7 @@ test('the function for sync brings a device up to date', async (reader) => {
 });
 
 test('the error helpers parse and translate server errors, and pass SDK errors through', async (reader) => {
-  for (const { name, code } of await codeBlocks('requests')) if (name === 'errors.mjs') await reader.adds(name, code);
+  for (const { name, code } of await codeBlocks('api')) if (name === 'errors.mjs') await reader.adds(name, code);
   const { parseError, translate } = await import(`${reader.dir}/errors.mjs`);
   const ann = await new Fixture().apiUser('Ann');
   const client = (await community(reader, shared.server.port)).connect(ann.token);
@@ -399,7 +405,7 @@ test('the error helpers parse and translate server errors, and pass SDK errors t
 });
 
 test('the types can be installed from the server, and find a mistake', async (reader) => {
-  const [install, typed] = (await codeBlocks('requests')).filter((b) => ['install', 'typed.ts'].includes(b.name));
+  const [install, typed] = (await codeBlocks('api')).filter((b) => ['install', 'typed.ts'].includes(b.name));
   await reader.adds('package.json', '{"type": "module"}');
   await reader.runs(install.code.replace(defaultAddress, address()));
   await reader.adds(

@@ -25,7 +25,7 @@ func TestWebhooks_GuideListsAllEvents(t *testing.T) {
 		words := regexp.MustCompile("([a-z])([A-Z])").ReplaceAllString(string(e.ProtoReflect().Descriptor().Name()), "$1.$2")
 		sent = append(sent, strings.ToLower(words))
 	}
-	guide, err := os.ReadFile("../../docs/webhooks.md")
+	guide, err := os.ReadFile("../../docs/backend.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func TestGuide_ListsEveryUpdate(t *testing.T) {
 
 // checkGuideTable checks the table under a heading. Its columns are an area, the supported names and the others.
 func checkGuideTable(t *testing.T, heading string, supported []string, total int) {
-	guide, err := os.ReadFile("../../../docs/telegram-bot-api.md")
+	guide, err := os.ReadFile("../../../docs/bots.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ type Config struct {
 	// DefaultRegion is the name of the region for phone prefixes and countries that no region lists. Default: none,
 	// so such users cannot sign up.
 	DefaultRegion string `toml:"default_region"`
-	// Regions lists your servers by name, and the new users that each one accepts. See /docs/regions. Default: none.
+	// Regions lists your servers by name, and the new users that each one accepts. See /docs/configure#keep-data-in-one-region. Default: none.
 	Regions map[string]Region `toml:"regions"`
 	// Mail configures email for verification codes and security notices.
 	Mail Mail `toml:"mail"`

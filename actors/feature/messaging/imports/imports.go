@@ -3,6 +3,10 @@
 // imports.go appends messages, content.go adapts their content, authors.go stores the authors who are not members,
 // and claims.go links those authors to accounts. The profiles, groups and directs features implement Imports.User,
 // Imports.Group and Imports.Direct. conversation/imports.go has the rules that other features need.
+//
+// Each batch raises the log's recovery floor, so that a connected client reloads a page instead of replaying every
+// event. Imported files have an owner, because they would otherwise escape every quota. The simulation's oracle does
+// not model imports, so it checks them only with Verify.
 package imports
 
 import (
@@ -51,7 +55,8 @@ const (
 	maxBatch = 200
 	// maxBatchCost limits the rows and tells of a Step. With one more message, it fits every policy's step_writes.
 	maxBatchCost = 800
-	// lockTimeout is how long an interrupted import keeps members from sending messages.
+	// lockTimeout is how long an interrupted import keeps members from sending messages, which would end it halfway.
+	// Adding the members last would need no lock, but would leave an interrupted import without an owner.
 	lockTimeout = time.Hour
 	// maxClockError is how far in the future the first message of a conversation can be. It covers a wrong time zone.
 	maxClockError = 24 * time.Hour

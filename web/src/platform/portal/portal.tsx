@@ -172,7 +172,7 @@ function Sidebar({ apps, app }: { apps: AppItem[]; app?: AppItem }) {
           unread={unreadCases.value}
         />
         <NavLink href="#/settings" icon="shield" name={strings.account} current={section === 'settings'} />
-        <a href="/docs/developer-portal" target="_blank" rel="noopener">
+        <a href="/docs/tenants#use-the-developer-portal" target="_blank" rel="noopener">
           <Icon name="file" />
           {strings.documentation}
         </a>
