@@ -1,4 +1,4 @@
-module kith
+module kith.example
 
 go 1.27.0
 

@@ -3,13 +3,13 @@
 //
 //	func main() { kith.Main(todos.Feature) }
 //
-// See docs/example for a complete custom server, and package kith/actors/feature for how to write a
+// See docs/example for a complete custom server, and package actors/feature for how to write a
 // feature.
 package kith
 
 import (
-	"kith/actors/entity"
-	"kith/internal/cli"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
 )
 
 // Main runs the kith command with the given features in addition to the built-in ones. If the command

@@ -218,10 +218,6 @@ func (c *checker) checkImports() {
 			pkg = "."
 			ours = true
 		}
-		if rest, ok := strings.CutPrefix(pkg, "kith.example/sdk/go"); ok {
-			pkg = "sdk/go" + rest
-			ours = true
-		}
 		switch {
 		case c.layer != e2eeClient && (strings.HasPrefix(pkg, "maunium.net/") || strings.HasPrefix(pkg, "filippo.io/age")):
 			c.say(i.Pos(), "only %s may import %s", e2eeClient, pkg)

@@ -85,7 +85,7 @@ type errorUse struct {
 func errorUses(dir string, file *ast.File) (uses []errorUse) {
 	imports := map[string]string{}
 	for _, spec := range file.Imports {
-		imported := strings.TrimPrefix(strings.Trim(spec.Path.Value, `"`), "kith/")
+		imported := strings.TrimPrefix(strings.Trim(spec.Path.Value, `"`), module)
 		if spec.Name != nil {
 			imports[spec.Name.Name] = imported
 		} else {

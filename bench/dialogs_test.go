@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

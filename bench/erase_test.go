@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // BenchmarkErase measures how long it takes to erase a user who has 500 dialogs and wrote one in every thousand

@@ -13,17 +13,17 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/session"
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // BenchmarkLiveMove measures a live location update through the real host and store. Each update checks the sender's

@@ -13,13 +13,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/session"
-	"kith/gateway/wire"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
+	"kith.example/storage"
 )
 
 // BenchmarkLogin measures the server's cost of connecting a user with many conversations, excluding the socket

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // dialects are the two encodings that nearly all clients use: SDKs use protobuf for

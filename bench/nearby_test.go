@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/geo"
-	"kith/geo/meeting"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/geo"
+	"kith.example/geo/meeting"
 )
 
 var crowd = flag.Int("crowd", 20_000, "how many people are in the stadium of BenchmarkNearby")

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // BenchmarkOpen measures opening a direct conversation with a stranger, until both users have the dialog. 500 users

@@ -3,10 +3,10 @@ package bench
 import (
 	"fmt"
 
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/loadtest/oracle"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/simclient"
 )
 
 // textBytes is the size of a message's text.

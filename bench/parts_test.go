@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // timed measures the CPU time of this thread for one call of f, so that other work on

@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/actors/policy"
-	"kith/gateway/session"
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/actors/host"
+	"kith.example/actors/policy"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // BenchmarkStages takes the same path as BenchmarkMessage, but handles a group of

@@ -1,4 +1,4 @@
-// Package docs embeds the guides. Package kith/internal/docsite serves them.
+// Package docs embeds the guides. Package internal/docsite serves them.
 package docs
 
 import "embed"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 const (

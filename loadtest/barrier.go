@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 // A Barrier makes two load generators measure the same seconds. They hold the two ends of Conn, and must call Wait

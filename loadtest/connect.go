@@ -10,9 +10,9 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sync/errgroup"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

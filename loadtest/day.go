@@ -5,10 +5,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/loadtest/exit"
-	"kith/loadtest/simclient"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/simclient"
 )
 
 const (

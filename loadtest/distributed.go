@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/loadtest/coordinator"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/coordinator"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

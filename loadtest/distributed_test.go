@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 // TestMain runs a load worker if the only argument is "worker".

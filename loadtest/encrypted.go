@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest/simclient"
 )
 
 // parallelSetups is how many encrypted conversations are prepared at a time.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 // metricOpened counts the sessions opened since a node started.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

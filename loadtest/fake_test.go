@@ -10,10 +10,10 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // fakeServer serves pairs of users, and can be made to lose, change or repeat messages. It uses the

@@ -6,7 +6,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // Time adds a latency histogram in microseconds. It produces the metrics prefix+"p50" through prefix+"max"

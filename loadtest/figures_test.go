@@ -3,9 +3,9 @@ package loadtest_test
 import (
 	"testing"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
-	"kith/loadtest/inprocess"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
+	"kith.example/loadtest/inprocess"
 )
 
 func TestFigures_HaveUniqueNames(t *testing.T) {

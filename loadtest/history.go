@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/pb"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/loadtest/simclient"
 )
 
 const (

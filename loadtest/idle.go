@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/simclient"
 )
 
 // The memory baseline is taken after 1/firstPart of the connections, which excludes the server's one-time

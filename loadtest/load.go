@@ -11,12 +11,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest/exit"
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

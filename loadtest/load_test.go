@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/wire"
-	"kith/loadtest/echo"
-	"kith/loadtest/oracle"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/echo"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/simclient"
 )
 
 var codecs = map[string]simclient.Centrifuge{

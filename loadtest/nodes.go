@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // overloadStats describes how a server handled more load than it can serve.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 // A Peer is a third-party server that Direct, Group, Mix and Idle can measure, using the codec simclient.Echo.

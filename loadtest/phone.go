@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest/exit"
 	"kith.example/sdk/go/transport"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest/exit"
 )
 
 // syncEvents is the number of missed events per chat that the Go SDK requests.

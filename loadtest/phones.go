@@ -12,11 +12,11 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/panjf2000/gnet/v2"
 
+	"kith.example/actors/pb"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 	"kith.example/sdk/go/transport"
-	"kith/actors/pb"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
 )
 
 const (

@@ -9,11 +9,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/simclient"
 	"kith.example/sdk/go/transport"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/loadtest/exit"
-	"kith/loadtest/simclient"
 )
 
 // typingTime is how long a user types a message.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/loadtest/simclient"
 )
 
 func TestPhones_DetectsWrongPushes(t *testing.T) {

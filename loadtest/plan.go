@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
-	"kith/loadtest/slo"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
+	"kith.example/loadtest/slo"
 )
 
 // A Plan configures a load test. Each workload uses a subset of the fields.

@@ -12,11 +12,11 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/panjf2000/gnet/v2"
 
-	"kith/gateway/client"
-	"kith/gateway/socket/tlsloop"
-	"kith/loadtest/echo"
-	"kith/loadtest/exit"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/client"
+	"kith.example/gateway/socket/tlsloop"
+	"kith.example/loadtest/echo"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/simclient"
 )
 
 const (

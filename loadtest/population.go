@@ -10,11 +10,11 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/actors/pb"
-	"kith/loadtest/exit"
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 // returnTimeout limits the wait for reconnecting users. It equals the histograms' maximum value.

@@ -16,8 +16,8 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"kith/actors/pb"
-	"kith/gateway/certs"
+	"kith.example/actors/pb"
+	"kith.example/gateway/certs"
 )
 
 const (

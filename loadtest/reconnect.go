@@ -10,7 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 const (

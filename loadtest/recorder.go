@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/loadtest/machine"
-	"kith/loadtest/result"
+	"kith.example/loadtest/machine"
+	"kith.example/loadtest/result"
 )
 
 // A Recorder records a run's phases, CPU contention, and per-second metrics of the load generator, server

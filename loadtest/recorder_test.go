@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 func TestRecorder_ComputesRatesAcrossStallAndRestart(t *testing.T) {

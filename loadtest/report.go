@@ -9,8 +9,8 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
 )
 
 // A Report is the result of a load. The counts cover the whole run, including the

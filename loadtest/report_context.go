@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/loadtest/machine"
-	"kith/loadtest/result"
+	"kith.example/loadtest/machine"
+	"kith.example/loadtest/result"
 )
 
 // Fail marks the report as failed and removes its performance metrics. It keeps the counts, which show

@@ -13,9 +13,9 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sys/unix"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

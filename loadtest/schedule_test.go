@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/oracle"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/simclient"
 )
 
 // runWithStall runs a load against a server that holds its lock for d at the first publication of the measurement.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
-	"kith/loadtest/machine"
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
+	"kith.example/loadtest/machine"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
 )
 
 // allSeries lists the series that a Recorder can produce, in chart order.

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // A Server describes the server under test.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
 )
 
 // MaxSets limits the replica sets that a test starts on one machine.

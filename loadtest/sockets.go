@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
-	"kith/loadtest/exit"
-	"kith/loadtest/machine"
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/machine"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
 )
 
 const (

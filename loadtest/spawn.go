@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"kith/gateway/auth"
-	"kith/gateway/certs"
-	"kith/internal/config"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/certs"
+	"kith.example/internal/config"
 )
 
 const (

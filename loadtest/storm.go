@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

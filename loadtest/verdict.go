@@ -5,9 +5,9 @@ import (
 	"errors"
 	"syscall"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/simclient"
-	"kith/loadtest/slo"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/simclient"
+	"kith.example/loadtest/slo"
 )
 
 // Evaluate checks a finished run against objective, and returns the report to show and an error that

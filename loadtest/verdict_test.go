@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"testing"
 
-	"kith/gateway/wire"
-	"kith/loadtest/exit"
-	"kith/loadtest/slo"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/slo"
 )
 
 func TestEvaluate_SetsExitCodeAndDropsInvalidFigures(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"syscall"
 	"time"
 
-	"kith/loadtest/coordinator"
-	"kith/loadtest/exit"
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/coordinator"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 // command is a request from the leader to a worker. Exactly one field is set.

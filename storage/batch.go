@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // batchWriter converts groups of writes to Pebble batches, reusing its buffers.

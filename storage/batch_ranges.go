@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // Range tombstones are cheap to write but slow down reads. After each new one, the next reader must sort

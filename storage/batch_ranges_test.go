@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // The test commits random groups twice: unchanged, and with range deletes replaced by point deletes where possible. The

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // The benchmarks write rows like those of messages: 150 bytes, with keys of 24 bytes

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // These limits are low, because a checkpoint is built next to a running store.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 func TestPrepareCheckpoint_LaterCheckpointSharesMostFiles(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // ExitFault is the process exit code after a fatal storage error.

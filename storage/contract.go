@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // ErrNewer is returned for a store or a backup whose rows this build could misread.

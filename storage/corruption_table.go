@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // An unreadable or corrupted SSTable block is not fatal. Reads of that block return an error, and the rest

@@ -16,7 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
 	"github.com/cockroachdb/pebble/v2/wal"
 
-	"kith/storage/cryptfs"
+	"kith.example/storage/cryptfs"
 )
 
 // checkFiles returns ErrDamaged if a manifest or WAL file does not match the length and checksum in the

@@ -19,8 +19,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/cryptfs"
-	"kith/storage/kv"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/kv"
 )
 
 // sector is the size that every disk writes completely or not at all. Many disks write

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/cryptfs"
-	"kith/storage/keyring"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyring"
 )
 
 // All files of an encrypted store go through cryptfs, except the identity file. That file keeps its format and

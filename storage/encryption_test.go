@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/cryptfs"
-	"kith/storage/keyring"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyring"
 )
 
 func TestEncryption_KeyProblemIsNotDamageAndChangesNothing(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // failing makes the nth matching operation fail, counted from 1, and all later ones: a

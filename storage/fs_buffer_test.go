@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 func TestBufferedTable_BatchesWrites(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/cryptfs"
-	"kith/storage/keyring"
-	"kith/storage/kv"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyring"
+	"kith.example/storage/kv"
 )
 
 // rounds returns few, or many if the tests may take long.

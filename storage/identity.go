@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // FormatVersion is the version of the on-disk format, covering both rows and files. Open rejects any other

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // Pebble deletes a row by writing a tombstone, and drops the old value only when a compaction merges the

@@ -19,7 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 const canary = "canary"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/cryptfs"
-	"kith/storage/keyring"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyring"
 )
 
 // maxReencryptPasses limits the purges of one Reencrypt. One is enough, unless a concurrent compaction moves

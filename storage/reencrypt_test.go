@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 func withKeys(fs vfs.FS, keys *keyring.Keyring) Config {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // rowCache is a write-through cache of the key ranges that were read recently. A read in Pebble searches every memtable

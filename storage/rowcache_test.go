@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 func openWithRowCache(t *testing.T, bytes int64) *DB {

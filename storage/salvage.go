@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // SalvageProgress counts the rows and bytes that Salvage has saved.

@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"slices"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // Gap is a range of unreadable rows between two readable ones. A nil key means the start or the end

@@ -20,7 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // tables returns the tables of a store on the machine's disk, largest first.

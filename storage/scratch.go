@@ -11,8 +11,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/keyring"
-	"kith/storage/kv"
+	"kith.example/storage/keyring"
+	"kith.example/storage/kv"
 )
 
 // Scratch is a store for derived data that can be rebuilt. If it cannot be opened, it is discarded instead

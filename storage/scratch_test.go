@@ -5,7 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 func TestScratch_NeverAheadOfStoreAfterPowerCut(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/keyring"
-	"kith/storage/kv"
+	"kith.example/storage/keyring"
+	"kith.example/storage/kv"
 )
 
 func mustApply(t *testing.T, d *DB, group ...kv.Write) {

@@ -23,8 +23,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/cryptfs"
-	"kith/storage/kv"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/kv"
 )
 
 // DB is an ordered key-value store that one process at a time can open. It is safe for concurrent use;

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // View is a snapshot of the store between two commits. It is safe for concurrent use. Call Close once for

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Checkpoint writes all shards, as of one instant, to dir, which must not exist. With several replica sets, it

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // All replicas must be identical at the same log index. To detect divergence caused by a disk or a bug,

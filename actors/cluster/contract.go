@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/storage"
 )
 
 // contractRow is the name of the row with a single server's contract. The store's identity file has it too, but the

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // entry is the payload of a Raft log entry. It contains row writes instead of commands, so followers never

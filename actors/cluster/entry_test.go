@@ -10,13 +10,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/storage"
-	"kith/storage/kv"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/storage"
+	"kith.example/storage/kv"
 )
 
 // messageSent is the event number of MessageSent, which never changes.

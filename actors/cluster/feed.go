@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // This file and the other feed files implement a node's side of its connection to a gateway. A node of

@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
 )
 
 // progressDelay is how long a gateway may wait for entries that none of its clients is waiting for. Without

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/storage/objects"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/storage/objects"
 )
 
 // Files replicates file contents between nodes. It implements objects.Store for clusters that keep files

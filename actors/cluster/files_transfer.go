@@ -6,8 +6,8 @@ import (
 	"io"
 	"os"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/storage/objects"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/storage/objects"
 )
 
 // putObject sends length bytes of body to a peer, and waits until the peer has stored them.

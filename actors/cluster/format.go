@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"kith/storage"
+	"kith.example/storage"
 )
 
 // Nodes replicate rows, so all must have the same storage format and protocol. A client reads ownFormat from

@@ -13,7 +13,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"kith/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/clusterpb"
 )
 
 func TestTransport_SendsNothingToWrongNode(t *testing.T) {

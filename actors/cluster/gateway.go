@@ -14,10 +14,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/storage/keyfile"
 )
 
 // GatewayConfig holds a Gateway's settings and dependencies.

@@ -3,8 +3,8 @@ package cluster
 import (
 	"sync"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // Some entities have numbers that derive from the store's secret, such as a direct chat. A gateway lacks the

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // A global snapshot is a snapshot of every replica set at the same instant. It takes two rounds:

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // maxSnapshotAttempts limits the attempts to take a global snapshot. Commits run for 2*maxSnapshotPause between attempts.

@@ -14,10 +14,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/storage"
 )
 
 // group holds the state that a Node needs only as a member of a cluster.

@@ -13,10 +13,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/actors/cluster/raft"
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/actors/cluster/raft"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // Folder is the subdirectory of the data directory that holds a member's identity, Raft log and snapshots

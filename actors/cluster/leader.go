@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // runRoles switches between lead and follow as the Raft status changes, until ctx is done.

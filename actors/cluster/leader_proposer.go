@@ -3,9 +3,9 @@ package cluster
 import (
 	"sync"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // proposer submits the commands of all routers to the host during one term, and proposes their

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
 )
 
 // membership lists the members of a replica set. It is one row of the store, which a log entry replaces

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Gateways are not members: they come and go without a log entry. The membership holds only the keys with

@@ -17,11 +17,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/storage"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
 )
 
 // An invitation lets a process connect to a cluster. Its text form is a prefix followed by the base64

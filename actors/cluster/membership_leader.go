@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
 )
 
 // This file implements the leader's side of membership changes and leadership transfers.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
 )
 
 func (t *term) remove(name string) (none struct{}, err error) {

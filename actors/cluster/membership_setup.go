@@ -14,7 +14,7 @@ import (
 
 	grpcpeer "google.golang.org/grpc/peer"
 
-	"kith/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/clusterpb"
 )
 
 // A new machine needs a configuration before it can join. It requests one with a Join call that has no member ID,

@@ -3,7 +3,7 @@ package cluster
 import (
 	"os"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 // MutantEnv names the environment variable that selects a mutant of package raft in a real process. Only

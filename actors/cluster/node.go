@@ -12,10 +12,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/tenancy"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/tenancy"
+	"kith.example/storage"
 )
 
 // Config holds a Node's settings, dependencies and callbacks.

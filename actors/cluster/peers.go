@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
 )
 
 // peer holds the state of another node, including the Raft and gossip streams to it.

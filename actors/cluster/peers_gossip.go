@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // Sessions represents the clients connected to a node or a gateway. It is implemented by session.Hub.

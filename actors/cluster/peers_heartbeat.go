@@ -6,10 +6,10 @@ import (
 	"math"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // Heartbeat is the status that each node sends to its peers and gateways four times a second. Gateways

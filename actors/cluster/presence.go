@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // Every node and gateway reports its online users to the nodes of each user's replica set, and its room occupants

@@ -9,11 +9,11 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // Recovery describes a planned recovery for the operator to confirm.

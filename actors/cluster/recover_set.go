@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/storage"
 )
 
 // One of several replica sets is recovered in place, and keeps the cluster's ID. Its log index, term and revision skip

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"slices"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/storage"
 )
 
 // A backup of several replica sets is restored onto one node for each set. The node of set 0 creates a new cluster,

@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 
-	"kith/storage"
+	"kith.example/storage"
 )
 
 // LogStore returns the store of the Raft log, or nil on a standalone server. It waits for a bootstrap in

@@ -4,8 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // router tracks the commands of a node or a gateway until their results arrive through the log. It forwards commands to

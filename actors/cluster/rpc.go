@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // rpcTimeout is the timeout for an RPC to another node.

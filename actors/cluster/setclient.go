@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A setClient connects a process to one replica set that it is not a member of. It sends commands to the

@@ -14,8 +14,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/grpc/metadata"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // A nodeLink is a setClient's connection to the node at one address. It reopens its Feed stream until it is

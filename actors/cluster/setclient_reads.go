@@ -4,8 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // maxPendingReads limits a setClient's reads that are waiting for a node.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 // setRecord describes one replica set. A set's ID is its first shard, which it keeps in a split.

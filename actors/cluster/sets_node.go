@@ -3,10 +3,10 @@ package cluster
 import (
 	"slices"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/policy"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/policy"
 )
 
 // A node is a client of every replica set but its own, so it can serve any call.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // AtOwner is like AtLeader, but runs do on the leader of the replica set that owns a shard.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // Tells travel from leader to leader, on one stream for each pair of replica sets. Two rules keep a tell of a

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 func TestTellReceiver_RejectsFormerLeader(t *testing.T) {

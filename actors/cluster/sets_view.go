@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"slices"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/storage/kv"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/storage/kv"
 )
 
 // A remote scan starts with a small page, because most scans stop early. Later pages are larger.

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // ScanShards registers an RPC and returns a function that runs scan over all shards, without moving their

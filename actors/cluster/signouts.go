@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // A node authenticates a device when it connects, and disconnects it on publishing the entry that signs it

@@ -3,9 +3,9 @@ package cluster
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
 )
 
 func TestSignOut_WithholdsReplyOfRacingQuery(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/cluster/raft/rafttest"
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/sim"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/raft/rafttest"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/sim"
 )
 
 // A simNode is a single-threaded version of group. Its machine, router, publisher and proposer are real. Tasks and

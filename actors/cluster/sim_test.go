@@ -6,14 +6,14 @@ import (
 	"flag"
 	"testing"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/cluster/raft/rafttest"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/mutant"
-	"kith/actors/mutant/mutanttest"
-	"kith/actors/sim"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/raft/rafttest"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/mutant"
+	"kith.example/actors/mutant/mutanttest"
+	"kith.example/actors/sim"
+	"kith.example/storage"
 )
 
 var steps = flag.Int("steps", 3000, "how much happens in one simulation")

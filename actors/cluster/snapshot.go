@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/storage"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
 )
 
 // logRetentionAfterSnapshot is how long log compaction stays paused after a snapshot is sent, so that the

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
 )
 
 // A split gives the upper half of a replica set's shards to learners that already have its store:

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/storage"
 )
 
 // stateMachine applies Raft entries to the store.

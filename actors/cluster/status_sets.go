@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // SetStatus describes one replica set.

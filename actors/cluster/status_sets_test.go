@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 func TestStatus_WorstSetDecides(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
 )
 
 // Every replica set serves every tenant. Set 0 assigns the numbers of configured tenants. Stored tenants are

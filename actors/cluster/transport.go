@@ -25,9 +25,9 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // All nodes share one TLS key. Separate keys would add little, because every node can read all data.

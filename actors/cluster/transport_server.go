@@ -16,8 +16,8 @@ import (
 	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // A role is what the key of an inbound connection proves about its sender.

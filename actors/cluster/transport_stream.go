@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/clusterpb"
 )
 
 // sendQueue buffers the items for one stream. Adding never blocks. On overflow the stream ends, so

@@ -10,8 +10,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/grpc/metadata"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
 )
 
 // A gateway runs no HTTP services, which need signing keys, mail passwords and storage credentials. It

@@ -3,8 +3,8 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Activity holds the changes that clients show between the messages of a group or channel. Events cannot serve for

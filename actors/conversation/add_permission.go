@@ -3,8 +3,8 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A member who was added by another user never agreed to join. The functions in this file check such a

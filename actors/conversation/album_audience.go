@@ -3,8 +3,8 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // An album about a post, such as a meetup, has no readers that the post lacks. Its own audience is narrowed when either

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // The admin log is the only place that retains the original content of edited and revoked messages. It

@@ -3,8 +3,8 @@ package conversation
 import (
 	"iter"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A thread has an ID of its own, but belongs to its chat. Code that selects, lists or routes by a chat's ID must use

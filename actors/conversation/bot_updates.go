@@ -1,8 +1,8 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // NotifyBot adds updates about this conversation to a bot's queue, with one tell.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // maxBots limits the bots in a conversation, as in Telegram. A message can cost one tell for each.

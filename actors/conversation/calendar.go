@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // CalendarPath is the URL path prefix of calendar feeds.

@@ -3,9 +3,9 @@ package conversation
 import (
 	"cmp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // CheckEnabled makes the tenant's webhook check messages and shared text before they are accepted.

@@ -1,9 +1,9 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 var sponsoredMessages = policy.NewBool("sponsored_messages", false, policy.Setting[bool]{

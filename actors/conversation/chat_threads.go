@@ -3,8 +3,8 @@ package conversation
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A chat thread is a thread whose root is a message in a group or channel, instead of a post. It asks its chat for

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // web/src/components/text/spans.test.ts checks that the web client links exactly the marked parts of these texts.

@@ -3,9 +3,9 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Content declares a content type that a feature owns. The rules apply to Custom messages and text

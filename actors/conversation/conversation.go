@@ -7,8 +7,8 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The tables of a conversation. Only this package writes Members, Numbers, CurrentMembers and

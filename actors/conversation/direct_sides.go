@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Each user in a direct conversation has a side. A user whose side is closed is a former member, but no

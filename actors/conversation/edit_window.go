@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 const day = 24 * time.Hour

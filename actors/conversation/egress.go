@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // maxMentionsAsked limits the mentioned users that one EgressFilter looks up. Further mentions are

@@ -3,8 +3,8 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // An assistant's answer can quote any message in the model's context, so it may be sent to an external

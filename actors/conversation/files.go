@@ -7,9 +7,9 @@ import (
 	"time"
 	"unicode"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // FileTTL is the maximum lifetime of a file, measured from the start of its upload.

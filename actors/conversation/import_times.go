@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sort"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // minImportedAt is the earliest time of an imported message, in 1973. Any time in Unix seconds is smaller.

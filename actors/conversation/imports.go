@@ -1,9 +1,9 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // An imported message's author is a member, or else an ImportedAuthor, whose number is stored in the event like a

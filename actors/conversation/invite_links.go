@@ -1,8 +1,8 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // InviteSummaryRequest returns the query for the pb.InviteSummary of an invite link. conversationID is 0 for a personal

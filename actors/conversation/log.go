@@ -1,8 +1,8 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Kind defines the kernel rules for conversations. Members can read the events from their time as members,

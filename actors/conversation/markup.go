@@ -5,8 +5,8 @@ import (
 	"iter"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Limits of a keyboard. They follow the Telegram Bot API.

@@ -1,8 +1,8 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // HidesMembers reports whether members are hidden from each other. Only the admins of a channel and the

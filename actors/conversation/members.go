@@ -1,9 +1,9 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // AddMembers adds users with the given role, emits said as the first event that they receive, and returns

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestOpenInterval_StaysSortedAndDisjoint(t *testing.T) {

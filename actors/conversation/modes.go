@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // RequireUnprotected returns an error if content protection prevents the caller from copying the message

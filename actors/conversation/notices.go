@@ -3,8 +3,8 @@ package conversation
 import (
 	"cmp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Notify adds a notice to a user's activity list, which triggers a push notification.

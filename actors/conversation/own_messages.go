@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A member's own messages are never unread. A member who has seen all earlier messages moves their read position to

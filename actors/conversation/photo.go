@@ -1,8 +1,8 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // SetPhoto replaces the photo of a group or channel with an image that the caller uploaded, or removes it

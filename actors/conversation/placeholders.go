@@ -3,8 +3,8 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Deleting a message never deletes what other users have attached to it. While it has replies or album items, the

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // Message limits.

@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // filterBlockSeqs is the size of the seq range for which a PostFilter loads post settings in one scan.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // A post is a message in a tribe or on a page. It is stored like any other message, so files, polls,

@@ -3,10 +3,10 @@ package conversation
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // A group or channel with a username is public. A visitor is a signed-in user who reads it without being a

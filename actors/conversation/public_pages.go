@@ -1,9 +1,9 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Anonymous visitors use the same Reader as signed-in users, but it shows them only posts that were

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Pins stores the pinned messages. Only the pins feature writes to it.

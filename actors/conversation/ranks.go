@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Outranks reports whether me may moderate them, a current or former member. The order is owner, admin,

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // This file decides what a member may do. The rank (member, admin or owner) and custom roles grant rights.

@@ -3,9 +3,9 @@ package conversation
 import (
 	"math"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // A room has no members and no log, so methods that require membership fail there without storing

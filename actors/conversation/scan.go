@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // ScanIntervals yields the messages below the seq before that are within the scope's intervals, newest

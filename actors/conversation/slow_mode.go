@@ -3,8 +3,8 @@ package conversation
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // maxSlowModeSeconds is the longest slow mode interval. It matches Telegram.

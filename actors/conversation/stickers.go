@@ -3,8 +3,8 @@ package conversation
 import (
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The built-in sticker pack has no owner and no rows. internal/service/files embeds its images.

@@ -1,10 +1,10 @@
 package conversation
 
 import (
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // A message is unread if it follows the member's join and read position, is not the member's own, and has

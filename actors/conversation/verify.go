@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Check verifies that a conversation's member rows, their indexes and the hidden-message counts are

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // InlineResultTTL is how long an inline bot's result can be sent. It leaves time for a client to reconnect.

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // The functions in this file let an operator browse a store. They do not check permissions, and the cost

@@ -1,6 +1,6 @@
 package entity
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // An Allowance limits what a command may store, based on the caller's remaining daily budgets. The zero
 // value allows everything. A retried request always receives its stored reply.

@@ -5,8 +5,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // Ask runs a query on another entity, as the same caller and on the durable view. The query may be

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // Stores connects stores that each own a contiguous range of shards.

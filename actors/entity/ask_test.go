@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/storage/kv"
 )
 
 func TestAsk_DamagedEntityReturnsError(t *testing.T) {

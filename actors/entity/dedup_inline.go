@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // replyIndex finds the replies that are stored inline in the log. The row of a command's last event also

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/storage/kv"
 )
 
 // Each message writes only its event row. Deduplication adds one row per 64 messages.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // loopback is an entity.Stores with a single store, so that each round trip is one batch.

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // errMessageLost is returned for a command on a message that existed only before a restore.

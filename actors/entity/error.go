@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // An Error is an error that clients receive. Declare one with DefineError. Errors are immutable.

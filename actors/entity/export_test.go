@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // This file exports internals for the tests outside the package.

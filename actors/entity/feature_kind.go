@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // KindRules describes a kind of entity to the kernel and the gateway. Its functions must be pure.

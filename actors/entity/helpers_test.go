@@ -11,11 +11,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/storage/kv"
 )
 
 // The tables of the kernel, by the numbers in kernel.proto.

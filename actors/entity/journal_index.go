@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // An Index is a set of lookup rows derived from the logs of one kind of entity. Each node keeps it in a

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // Shards is the number of partitions of the key space. It cannot change for an existing store.

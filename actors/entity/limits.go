@@ -3,7 +3,7 @@ package entity
 import (
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 const day = 24 * time.Hour

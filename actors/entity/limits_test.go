@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 func TestLimits_ValidInEveryProfile(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // A Head is the end of an entity's log.

@@ -3,7 +3,7 @@ package entity
 import (
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // If the operator accepted a clock that was ahead, events can have future timestamps. They are not

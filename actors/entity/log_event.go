@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // An Event is a durable entry in an entity's log, or a signal if Seq is 0. It is immutable and shared by

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // The format of an event row must never change, because existing stores use it.

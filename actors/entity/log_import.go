@@ -3,7 +3,7 @@ package entity
 import (
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // MarkImport makes the Step's later events part of an import. Only consumers with Imports set receive them.

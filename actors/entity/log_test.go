@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
 )
 
 // allow lets ann read ranges of the log. Each pair in spans is a first and a last seq. A last seq of 0 means that the

@@ -3,7 +3,7 @@ package entity
 import (
 	"fmt"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // This file encodes calls and events for transfer between nodes. Call.Canceled is local to a process, and

@@ -6,10 +6,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
+	"kith.example/actors/sim"
 )
 
 func TestEvent_MarshalRoundTrips(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // A command must read the same values from a table as from a map that models it, whether the rows are stored, pending,

@@ -3,7 +3,7 @@ package entity
 import (
 	"slices"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 // Mutant reports whether a mutant is active in this Step. See package mutant.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // MaxPageBytes is the maximum EncodedSize of a page. Encoded as JSON, such a page stays below 256 KiB,

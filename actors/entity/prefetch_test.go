@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 func TestReadAhead_PrefetchesAtMostTwice(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // This file finds the rows for a user's data export. Each table declares which user a row is about, and

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // NumberBits is the size of the ids of users and conversations. They fit into a JSON number,

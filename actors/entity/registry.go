@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // protoPackage is the proto package of all built-in methods, events and tables.

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A Method is an RPC with its options and handler. See pb.Op for details of the options.

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/storage/kv"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/storage/kv"
 )
 
 // This file validates (table) options at startup. Registry.Verify checks stored rows against them.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A revocation is a command that takes away access or data; see Method.Revokes. Its commit writes the call to a row and

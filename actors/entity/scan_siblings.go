@@ -1,6 +1,6 @@
 package entity
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // FirstNumber returns the lowest number of a kind of entity in a shard. The entity need not exist.
 func FirstNumber(t Tenant, kind pb.Kind, shard uint16) uint64 {

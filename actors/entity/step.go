@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // Env holds the inputs of a Step or query other than the rows and the call.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // anything returns a random act that is valid in any request.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A StorePart is the store of one replica set. Its rows in other shards are copies or leftovers.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	"kith.example/actors/entity/entitytest"
 )
 
 func TestMergeStores_KeepsOnlyUnhandledEvents(t *testing.T) {

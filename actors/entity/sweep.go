@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // A sweep deletes an entity's expired data: old changes and messages, stored replies, and rows with a TTL

@@ -3,7 +3,7 @@ package entity
 import (
 	"fmt"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // rangeDelete is a range of keys that is deleted with one write.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 func TestTable_DetectsModifiedFrozenRow(t *testing.T) {

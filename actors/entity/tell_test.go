@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
 )
 
 // receive delivers a tell.

@@ -8,9 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // A Tx is an atomic transaction on one entity. Do not retain it or its View after the Step.

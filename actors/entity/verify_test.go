@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // recount is a verification hook that reports negative counts.

@@ -3,7 +3,7 @@ package entity
 import (
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // rowSource supplies the rows of a View: the entity's Memory in a Step, the durable view in a

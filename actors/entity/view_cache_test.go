@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // A query must see every stored row, wherever the prefetched range begins and ends.

@@ -3,7 +3,7 @@ package featuretest
 import (
 	"testing"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Loopback presents the rows of one store as several stores, like a store that has just been split. Unlike

@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
 )
 
 // A Server is an in-memory server with a simulated clock. Each call takes one second, and its

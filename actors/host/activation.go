@@ -5,11 +5,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/mutant"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/mutant"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // Activation is a loaded entity: its cached rows and its queued jobs.

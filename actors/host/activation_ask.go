@@ -4,9 +4,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/policy"
 )
 
 const (

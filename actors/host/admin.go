@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // DeadLetters returns up to limit dead letters and commands with unknown methods, and their total count.

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // tailSet tracks the operators who run kith tail --all. Each has a cursor into the journal, which

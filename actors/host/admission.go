@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
 )
 
 // admissionControl sheds load when commands arrive faster than they finish. The server is overloaded if nearly all

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/limiter"
 )
 
 // admits submits a command whose method has the given pace, and reports whether it was queued. Each counter has its own

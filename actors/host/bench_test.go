@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // discardStore discards all writes, so that benchmarks measure only the host.

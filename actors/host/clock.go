@@ -8,8 +8,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
 )
 
 // The server keeps its own time, by adding monotonic elapsed time to the last trusted time. While the

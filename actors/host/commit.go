@@ -3,7 +3,7 @@ package host
 import (
 	"math/bits"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // commitItem is an outcome in the commit queue.

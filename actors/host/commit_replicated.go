@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // In a cluster, a commit's replies and events share one log entry with its rows. Every node therefore

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 var (

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
 )
 
 // Consumer handles the events that an entity.Consumer declares.

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // Storage is the store interface that a Core uses.

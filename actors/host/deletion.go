@@ -8,9 +8,9 @@ import (
 	"sort"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
 )
 
 // A tenant is deleted by the commit that marks its registry row as DELETING. That row is the only state of

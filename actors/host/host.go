@@ -14,7 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Host is a Core in production: protoactor-go schedules the entities, one goroutine

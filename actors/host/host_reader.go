@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Reader runs a Replica in production, with a worker pool for queries and a goroutine for indexing.

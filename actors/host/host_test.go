@@ -16,9 +16,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"go.uber.org/goleak"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/policy"
 )
 
 // hostFixture is a running Host with its store and listener.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // An IndexStore stores the rows of an entity.Index.

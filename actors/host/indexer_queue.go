@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // indexJob is a pending index update for one entity.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"sync"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // lastWrites tracks the revision of each entity's last write, so that a sync or a badge count can skip the chats that

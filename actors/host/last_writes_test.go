@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 func TestLastWrites_IsExactUntilFullAndNeverTooLow(t *testing.T) {

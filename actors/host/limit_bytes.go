@@ -10,9 +10,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // Daily storage budgets keep one account or tenant from filling the disk that all tenants share.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 var kilobyte = strings.Repeat("x", 1<<10)

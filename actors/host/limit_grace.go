@@ -1,6 +1,6 @@
 package host
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // An account that is over budget can still store a little with each method that is BudgetExempt, so that it can
 // delete, block, report and sign in. This file bounds that grace.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // throttle enforces the minimum interval (Method.Pace) of methods such as Typing.Type. Its state is in

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/feature"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 )
 
 // pacedNode returns a node that throttles Counters.Do to one call per caller every three seconds.

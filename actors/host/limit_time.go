@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 // This file charges the duration of each slow Step to its caller as soon as the Step ends. The other

@@ -3,9 +3,9 @@ package host
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // countsMessages reports whether a call's messages count toward its tenant's quota. Messages that the server

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/policy"
 )
 
 // TaskRetryWindow is how long a consumer's event is retried before it becomes a dead letter.

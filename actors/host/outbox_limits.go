@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // One call can cause any number of tells, and rate limits do not apply to them. To keep one caller from

@@ -1,7 +1,7 @@
 package host
 
 import (
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A TellOp is one step in the life of a tell. Each runs on the leader of one of the tell's two entities.

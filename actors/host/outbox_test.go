@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/policy"
 )
 
 // The tables of the shards, by their numbers in kernel.proto.

@@ -1,8 +1,8 @@
 package host
 
 import (
-	"kith/actors/entity"
-	"kith/actors/mutant"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
 )
 
 // Query runs a query on the durable view, in the pool.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 const (

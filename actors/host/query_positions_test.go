@@ -3,9 +3,9 @@ package host
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 )
 
 // While tells to a user are pending, the user's rows may lack some conversations. If the tells do not arrive in time,

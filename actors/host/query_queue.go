@@ -3,8 +3,8 @@ package host
 import (
 	"sync"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
 )
 
 // readTask is a query or a log read that waits for the pool.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // asks submits a query as a user. The result is appended to n.heard.

@@ -3,8 +3,8 @@ package host
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 // A readContext is one use of the durable view, by a query or by a batch of asks. It implements entity.Stores,

@@ -3,7 +3,7 @@ package host
 import (
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 const (

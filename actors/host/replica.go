@@ -10,10 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // A Replica is the read side of a node. It serves queries, maintains the index, and publishes durable

@@ -4,8 +4,8 @@ import (
 	"sync"
 	"testing"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // panickingListener panics in every callback.

@@ -1,7 +1,7 @@
 package host
 
 import (
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // In a cluster with several replica sets, a Replica owns one range of shards. It reaches the entities of

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A simSet is the leader of one replica set. Its host is real, and it simulates the log and the network.

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // These mutants are in the simulated network and clients, so they need no build tag.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // TenantState is what the leaders of replica sets report to each other about tenants.

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/tenancy"
 )
 
 // sweeper deletes data that entity timers do not cover: old dead letters, stale inbox rows, and data whose

@@ -6,9 +6,9 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/policy"
 )
 
 const aDay = 24 * time.Hour

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
 )
 
 // setRecoveryWindow changes acme's policy without a restart.

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
 )
 
 // timerRunner fires timers when they are due. Timers live in the store. The runner tracks only each

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
+	"kith.example/actors/policy"
 )
 
 // dueTable is the number, in kernel.proto, of the table that indexes a shard's timers.

@@ -1,6 +1,6 @@
 package host
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // During a rolling upgrade, any node can become the leader, and a node can be rolled back. Work that an older node
 // would not understand therefore waits until every node supports it. The cluster rejects such calls. The tells and

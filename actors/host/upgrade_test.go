@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	. "kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	. "kith.example/actors/entity/entitytest"
 )
 
 // newMixedNode returns a node in a cluster of contract 0, in which every method counts as new. upgrade ends that.

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Submitter runs calls. host.Host implements it.

@@ -1,6 +1,6 @@
 package limiter
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // ErrShareExceeded is the default error for a party that has used up its share of a pool.
 var ErrShareExceeded = entity.DefineError(entity.Exhausted, "fair_share_exceeded",

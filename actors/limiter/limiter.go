@@ -18,7 +18,7 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Party is who a unit of a resource is charged to.

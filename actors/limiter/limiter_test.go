@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // developers maps each tenant to its developer, or to 0 if the operator owns it.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"sync"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Config describes a pool.

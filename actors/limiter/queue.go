@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Queue shares workers, such as CPU cores, among all parties. The workers are a Pool, for which calls wait instead

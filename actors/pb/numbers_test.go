@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
-	"kith/storage"
+	"kith.example/actors/pb"
+	"kith.example/storage"
 )
 
 const golden = "testdata/numbers.golden"

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // Webhooks contain events, so this test also covers them.

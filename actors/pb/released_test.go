@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/storage/kv"
+	"kith.example/storage/kv"
 )
 
 // releasedFile lists the contract and the declarations of the last release.

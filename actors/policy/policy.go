@@ -22,7 +22,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // Unlimited is the Duration value that means no time limit.

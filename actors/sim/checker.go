@@ -7,11 +7,11 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/storage/kv"
 )
 
 // checker verifies a world against two models of the store: the current model, which includes every Step's

@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // The simulation skews the system clock by hours or years, whether or not the node is running, and

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/storage"
 )
 
 // Machines simulates the Raft log, disks and network under a Cluster, including faults. It makes progress

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // clients holds the state of a Cluster's simulated clients.

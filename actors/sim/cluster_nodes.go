@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/storage"
 )
 
 // Node is one run of a Cluster member, from startup to crash.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // diskKeys encrypts every simulated store. Keys and salts are random, but no outcome depends on them.

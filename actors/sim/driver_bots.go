@@ -3,8 +3,8 @@ package sim
 import (
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planBot plans a new bot, and a direct conversation in which its owner has started it. Both accounts are

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The scenarios in this file have their own users, because the oracle does not model sanctions.

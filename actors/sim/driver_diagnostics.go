@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planDiagnostics plans the call with which a node stores a batch of crash and usage counts.

@@ -3,8 +3,8 @@ package sim
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planGuardian plans a scenario in which a minor invites a guardian, who accepts, grants permissions and

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planObjection plans a granted objection, which the user sometimes ends.

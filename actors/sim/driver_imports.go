@@ -3,8 +3,8 @@ package sim
 import (
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planImport plans a backend's import, whose batches overlap as they do after an interruption. A member then claims

@@ -1,6 +1,6 @@
 package sim
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // planInlineQuery plans a user who allows an inline bot, sends it a query, and sometimes revokes the consent.
 func (d *driver) planInlineQuery() {

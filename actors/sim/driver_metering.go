@@ -3,8 +3,8 @@ package sim
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planMetering plans the call with which a node stores a tenant's usage.

@@ -1,6 +1,6 @@
 package sim
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // planPurchase plans an order that is paid or abandoned. The driver also plays the payment service.
 func (d *driver) planPurchase() {

@@ -3,8 +3,8 @@ package sim
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planPremium plans a grant, a subscription, and a deletion and a refund at the payment provider.

@@ -3,8 +3,8 @@ package sim
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planPushRegistration plans a push token registration, followed by the server calls that start a

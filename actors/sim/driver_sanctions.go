@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planAppeal plans a user's appeal and its decision, or a suspension if the user has nothing to appeal.

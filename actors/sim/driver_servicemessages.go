@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planServiceMessage plans a survey or an incident notice, for users who may have opted out of surveys or have

@@ -3,8 +3,8 @@ package sim
 import (
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A stickerPack is a new pack that has no planned actions yet.

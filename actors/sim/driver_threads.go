@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // planThread plans replies to a message in a group or channel, followed by a change to who may read them.

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // canary is a marker string that appears only in the data of users who will be erased, including other

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
 )
 
 // This file checks what users expect of deletion. Unlike the oracle, it knows no feature's rules, and follows only

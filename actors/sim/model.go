@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Model is a minimal in-memory store that serves as the reference for the real one. It stores values

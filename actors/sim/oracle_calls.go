@@ -3,8 +3,8 @@ package sim
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planCall plans a call between two members. The answers of two devices race with the caller hanging up, or

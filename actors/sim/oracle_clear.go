@@ -1,6 +1,6 @@
 package sim
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // A clearModel is the oracle's state of a user's last Messages.ClearHistory call.
 type clearModel struct {

@@ -3,8 +3,8 @@ package sim
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // isDeleted reports whether the conversation was deleted for everyone.

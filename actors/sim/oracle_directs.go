@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // A side of a direct conversation changes without an event, so that the other user cannot notice. The

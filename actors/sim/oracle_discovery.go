@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // checkHomeFeed checks that a feed contains only posts that the caller may read, without duplicates and

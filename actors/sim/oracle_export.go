@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/internal/export"
+	"kith.example/actors/entity"
+	"kith.example/internal/export"
 )
 
 // checkExport exports a user's data and checks that it contains exactly the messages that the user may

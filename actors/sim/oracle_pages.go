@@ -3,9 +3,9 @@ package sim
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
 )
 
 // A pageModel is the oracle's state of a user's page, which may not exist yet. The followers are

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // connect simulates a device that connects and has received some logs up to random positions.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A privacyModel is the oracle's state of a conversation's privacy settings.

@@ -3,8 +3,8 @@ package sim
 import (
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // planUsername plans calls that claim, look up and release a username. Random calls rarely use the

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // publicModel is the oracle's state of a group or channel that is or was public.

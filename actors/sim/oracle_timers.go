@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
 )
 
 // The oracle tracks scheduled messages and message TTLs through durable calls. Whenever the driver waits

@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // limitedUsers tracks which users are limited, from the same events as the gateway.

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // bindName saves the ID, token or file ref in a reply under the name in the as argument.

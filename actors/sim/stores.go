@@ -11,8 +11,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Stores is the number of stores of a sharded Server.

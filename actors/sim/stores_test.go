@@ -8,8 +8,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"kith/actors/entity"
-	"kith/actors/entity/entitytest"
+	"kith.example/actors/entity"
+	"kith.example/actors/entity/entitytest"
 )
 
 // registryWith returns the Counters feature with a hook that runs before Counters.Redo.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/storage"
 )
 
 // world simulates one node on a single thread. It runs the real host and storage on a disk that can lose

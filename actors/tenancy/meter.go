@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // The quotas that a Meter enforces. They are approximate, because each node counts in memory.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)

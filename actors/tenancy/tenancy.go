@@ -12,9 +12,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/policy"
 )
 
 const (

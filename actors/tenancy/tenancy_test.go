@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 func TestRegistry_DefaultIsTheOnlyConfiguredTenant(t *testing.T) {

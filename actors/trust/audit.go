@@ -3,8 +3,8 @@ package trust
 import (
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // operatorDevice prefixes the Caller.Device of an operator. Tokens cannot forge it, because device IDs cannot

@@ -1,6 +1,6 @@
 package trust
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that the features with cases share.
 var (

@@ -1,9 +1,9 @@
 package trust
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Files lists the files in a case's evidence and attachments. The case has its own reference to each file's blob, so

@@ -3,8 +3,8 @@ package trust
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The rights feature writes these tables.

@@ -1,9 +1,9 @@
 package trust
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // ErrAccountLimited is the error for any action that a LIMITED sanction forbids.

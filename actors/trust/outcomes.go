@@ -1,8 +1,8 @@
 package trust
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // An Outcome implements one way to decide a case. Its functions run on the case, and may be nil.

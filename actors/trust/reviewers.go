@@ -1,8 +1,8 @@
 package trust
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A Reviewer is the capacity in which a caller reviews a case.

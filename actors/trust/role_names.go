@@ -3,7 +3,7 @@ package trust
 import (
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // RoleNames returns the lowercase names that the audit log and the command line use.

@@ -1,8 +1,8 @@
 package trust
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // UserKey returns the key of a user ID or an Actor in Users.

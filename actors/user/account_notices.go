@@ -3,8 +3,8 @@ package user
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // PushSettings is written by the push feature. Its language also applies to the server's own notices.

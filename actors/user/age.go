@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Ages stores the user's age band. Only the ages feature writes to it.

@@ -3,7 +3,7 @@ package user
 import (
 	"cmp"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Tables that make up a user's card. They are written by the profiles, presence, marks and pages features,

@@ -3,9 +3,9 @@ package user
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Consents is the append-only ledger of a user's consent decisions. Only RecordConsent writes to it.

@@ -3,8 +3,8 @@ package user
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 var (

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Tables for signed-in devices and revoked tokens. See the devices feature.

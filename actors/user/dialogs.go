@@ -1,8 +1,8 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Dialogs stores the user's chat list. Only the dialogs feature writes to it.

@@ -3,9 +3,9 @@ package user
 import (
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // After a user is erased, the accounts feature keeps their Account row as a temporary tombstone. The

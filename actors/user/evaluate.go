@@ -1,8 +1,8 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Evaluator returns a function that evaluates the caller's privacy rules, either for the user userID or

@@ -1,8 +1,8 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Only the files feature writes to these tables.

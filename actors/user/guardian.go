@@ -3,9 +3,9 @@ package user
 import (
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Guardians stores the user's guardian. Only the guardians feature writes to it.

@@ -1,9 +1,9 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Identities stores the user's cross-signing keys. The keys feature writes to it.

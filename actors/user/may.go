@@ -1,9 +1,9 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Tables for a user's relationships and privacy rules, written by the privacy, friends, contacts and

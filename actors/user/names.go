@@ -5,8 +5,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 var maxNameChars = policy.NewInt("max_person_name_chars", 64, policy.Setting[int]{Unit: "code points", Min: 1, Max: 255,

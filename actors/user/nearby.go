@@ -1,6 +1,6 @@
 package user
 
-import "kith/actors/policy"
+import "kith.example/actors/policy"
 
 // NearbyEnabled turns on the nearby feature. The ages feature also reads it, because Nearby asks for an age.
 var NearbyEnabled = policy.NewBool("nearby", false, policy.Setting[bool]{

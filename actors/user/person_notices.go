@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // PersonNotices stores the user's notices about friends, followers and contacts. The feature that

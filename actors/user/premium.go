@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // renewalGrace keeps a subscriber premium until the server learns of the renewal. It covers a lost webhook

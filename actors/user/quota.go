@@ -3,8 +3,8 @@ package user
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // DailyQuota is the number of times that a user may do something per day. Its state is one time in

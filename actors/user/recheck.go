@@ -3,8 +3,8 @@ package user
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A feature that creates relationships between users must handle age corrections with two hooks:

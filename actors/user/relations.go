@@ -3,8 +3,8 @@ package user
 import (
 	"iter"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Contacts, privacy exceptions and recommendation feedback refer to a user ID, and must be deleted when that

@@ -1,8 +1,8 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Requirements returns the conditions that the user must meet before using the server. The gateway checks

@@ -1,8 +1,8 @@
 package user
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // ProcessingRestrictions is written by the rights feature.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // The values of the policy key sign_up.

@@ -5,8 +5,8 @@ import (
 	"iter"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // spareUnreadReads is the part of a query's read budget that Refresh leaves for other rows.

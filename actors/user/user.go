@@ -6,9 +6,9 @@ package user
 import (
 	"iter"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Accounts stores the row that binds the entity to a user ID.

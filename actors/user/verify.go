@@ -1,6 +1,6 @@
 package user
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Check verifies that the entity's number matches its user ID.
 func Check(v *entity.View, report func(sentence string)) {

@@ -1,4 +1,4 @@
-module kith/bench/peers
+module kith.example/bench/peers
 
 go 1.27.0
 
@@ -7,7 +7,7 @@ require (
 	github.com/gorilla/websocket v1.5.3
 	github.com/prometheus/procfs v0.23.0
 	google.golang.org/protobuf v1.36.12
-	kith v0.0.0
+	kith.example v0.0.0
 )
 
 require (
@@ -151,6 +151,6 @@ require (
 	kith.example/sdk/go v0.0.0 // indirect
 )
 
-replace kith => ../..
+replace kith.example => ../..
 
 replace kith.example/sdk/go => ../../sdk/go

@@ -19,9 +19,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/bench/peers/compare"
-	"kith/bench/peers/servers"
-	"kith/loadtest/exit"
+	"kith.example/bench/peers/compare"
+	"kith.example/bench/peers/servers"
+	"kith.example/loadtest/exit"
 )
 
 type commandLine struct {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/bench/peers/compare"
-	"kith/loadtest/exit"
+	"kith.example/bench/peers/compare"
+	"kith.example/loadtest/exit"
 )
 
 func TestCompare_RunsWithoutPeers(t *testing.T) {

@@ -1,6 +1,6 @@
 // Command kith-load is the load generator. `kith load` runs it.
 package main
 
-import "kith/loadtest/command"
+import "kith.example/loadtest/command"
 
 func main() { command.Main() }

@@ -1,6 +1,6 @@
 // Command kith runs the Kith server and its administration tools.
 package main
 
-import "kith"
+import kith "kith.example"
 
 func main() { kith.Main() }

@@ -3,8 +3,8 @@
 package main
 
 import (
-	"kith"
-	"kith/docs/example/todos"
+	kith "kith.example"
+	"kith.example/docs/example/todos"
 )
 
 func main() { kith.Main(todos.Feature) }

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"kith"
-	"kith/internal/server"
+	kith "kith.example"
+	"kith.example/internal/server"
 )
 
 // asProgram is the environment variable that makes the test binary act as the server. Its value is the version.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/client"
+	"kith.example/gateway/client"
 )
 
 // testCluster is a cluster of server processes, with two users who chat through it.

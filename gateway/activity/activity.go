@@ -5,10 +5,10 @@ package activity
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // DefaultCacheSize is the default number of tokens in a Cache. It uses about 3 MB, and covers 10,000

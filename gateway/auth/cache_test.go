@@ -12,7 +12,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 func TestCache_TokensExpire(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"net/netip"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A cluster's nodes export their tenants' keys to its gateways. An HS256 secret can also sign tokens, so it

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // privateType is the PEM type of a private key in PKCS #8.

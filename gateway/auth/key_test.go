@@ -17,8 +17,8 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/actors/entity"
-	"kith/storage/keyfile"
+	"kith.example/actors/entity"
+	"kith.example/storage/keyfile"
 )
 
 func TestOwnKey_CreatedOnceAndPrivate(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Claims are the claims of a token, for Mint and for display. Times are Unix seconds.

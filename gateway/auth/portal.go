@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 var errNotInPortal = entity.DefineError(entity.Denied, "not_for_developer_accounts",

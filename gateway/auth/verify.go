@@ -12,11 +12,11 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
-	"kith/actors/policy"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
+	"kith.example/actors/policy"
+	"kith.example/gateway/ratelimit"
 )
 
 // MaxTokenBytes limits the size of a token. It matches the usual header size limit of proxies.

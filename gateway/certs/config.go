@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // A Config specifies the source of the server's certificates. The zero value disables TLS.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/caddyserver/certmagic"
 
-	"kith/gateway/certs"
+	"kith.example/gateway/certs"
 )
 
 // nowhere is the URL of an unreachable ACME server. The tests with a real ACME server are in test/clients.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // readFiles loads the certificate from the configured files. It accepts an expired certificate only if no

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/gateway/certs"
+	"kith.example/gateway/certs"
 )
 
 // The server loads changed certificate files without a restart. It rejects an invalid certificate and logs the reason.

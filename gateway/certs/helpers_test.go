@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/certs"
+	"kith.example/gateway/certs"
 )
 
 func must(t *testing.T, err error) {

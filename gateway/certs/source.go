@@ -15,7 +15,7 @@ import (
 	"github.com/mholt/acmez/v3"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // Deps contains the dependencies of a Source. Only Dir is required.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/certs"
+	"kith.example/gateway/certs"
 )
 
 // serve sends one byte to each client that connects, until the test ends.

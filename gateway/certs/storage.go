@@ -5,7 +5,7 @@ import (
 
 	"github.com/caddyserver/certmagic"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // sealedStorage encrypts certmagic's files, which include the keys of ACME accounts and certificates.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/caddyserver/certmagic"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 func TestStorage_EncryptsAndSurvivesWrongKeyring(t *testing.T) {

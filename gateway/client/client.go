@@ -17,10 +17,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 	"kith.example/sdk/go/transport"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
 )
 
 // A Config contains a client's connection settings and callbacks. The callbacks run on the connection's

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 	"kith.example/sdk/go/transport"
-	"kith/actors/entity"
-	"kith/actors/pb"
 )
 
 const (

@@ -3,7 +3,7 @@ package httpapi
 import (
 	"time"
 
-	"kith/gateway/auth"
+	"kith.example/gateway/auth"
 )
 
 // A TenantsRequest is the body of POST /admin/tenants.

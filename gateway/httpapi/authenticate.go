@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
 )
 
 // A Verifier checks a token and returns its caller. *auth.Cache implements it.

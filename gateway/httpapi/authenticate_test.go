@@ -7,10 +7,10 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
 )
 
 // issued returns a request from ann's phone, with a token whose issue time is backdated by ago.

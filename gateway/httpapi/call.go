@@ -8,10 +8,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
 )
 
 // serveCall decodes the request, runs the method and encodes the response.

@@ -16,9 +16,9 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 )
 
 const hello = `{"conversation_id":5,"request_id":"r1","content":{"text":{"text":"hello"}}}`

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 // A Config contains the limits and timeouts of the HTTP API. Start from DefaultConfig.

@@ -1,8 +1,8 @@
 package httpapi
 
 import (
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 // Errors that clients can receive.

@@ -13,12 +13,12 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
 )
 
 // An Exchange is one request and its response.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 // singletonHeaders lists the header fields that must not be repeated: a proxy might use the first value

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 // exchangeRaw sends bytes on a new connection and closes its side of the stream. It

@@ -10,7 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Handler serves the methods with the option `gateway`, which need I/O and so cannot run in an

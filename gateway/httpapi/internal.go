@@ -19,8 +19,8 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fasthttp/fasthttpadaptor"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
 )
 
 // InternalConns limits the internal server's connections across its TCP listener and Unix socket. They

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 // limits contains a listener's connection limits.

@@ -1,6 +1,6 @@
 package httpapi
 
-import "kith/actors/limiter"
+import "kith.example/actors/limiter"
 
 // A LongPollBudget limits the number of waiting requests.
 type LongPollBudget interface {

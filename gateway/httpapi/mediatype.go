@@ -7,7 +7,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 // mediaType is a supported media type.

@@ -9,7 +9,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Route is an HTTP endpoint of a service. Path, Name and Serve are required. A request passes through

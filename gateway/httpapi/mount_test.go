@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/gateway/httpapi/httpapitest"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/httpapi/httpapitest"
 )
 
 // echo returns a route that responds with its pattern, its wildcards a and b, the caller and the body.

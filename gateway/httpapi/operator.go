@@ -17,7 +17,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/gateway/auth"
+	"kith.example/gateway/auth"
 )
 
 // operatorConns is the share of InternalConns reserved for the Unix socket, so that other clients cannot

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"net/netip"
 
-	"kith/actors/limiter"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/ratelimit"
 )
 
 // withClientLimit limits the concurrent requests per client IP address. Unlike a limit on connections, it

@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
 )
 
 // passOn sends one of ann's requests on a new connection, as a proxy does for a client.

@@ -3,10 +3,10 @@ package httpapi
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
 )
 
 // withRateLimit applies the tenant's rate limits, which HTTP and WebSocket requests share.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
 )
 
 func TestRateLimit_Requests(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 // methodPath is the path prefix of all API methods.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 func TestRoutes_MethodList(t *testing.T) {

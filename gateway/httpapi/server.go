@@ -16,12 +16,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/policy"
-	"kith/gateway/activity"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/policy"
+	"kith.example/gateway/activity"
+	"kith.example/gateway/ratelimit"
 )
 
 // Deps contains the dependencies of a Server. Only Page and Activity are optional.

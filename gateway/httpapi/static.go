@@ -10,7 +10,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 // MapConfig configures the street map in the web client, which reads it from /map.json.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
 )
 
 // siteFactor is how many times the limit of one address an IPv6 /48 network gets. A rented server can have a whole

@@ -1,8 +1,8 @@
 package ratelimit
 
 import (
-	"kith/actors/entity"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
 )
 
 const (

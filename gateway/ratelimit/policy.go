@@ -3,7 +3,7 @@ package ratelimit
 import (
 	"errors"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // Policy keys for rate limits.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // oneASecond returns a policy that allows one request per second, with a burst of 3.

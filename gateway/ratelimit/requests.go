@@ -3,10 +3,10 @@ package ratelimit
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // maxBuckets limits the number of stored buckets, which use about 3 MB in total. A bucket is evicted, and

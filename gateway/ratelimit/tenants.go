@@ -3,7 +3,7 @@ package ratelimit
 import (
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // TakeTenant meters a request, and applies tenant_requests_per_minute unless the request is essential.

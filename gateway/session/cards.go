@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
 )
 
 // A client subscribes to the channel "p:<user id>" to receive updates of that user's card. The channel has

@@ -6,9 +6,9 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
 )
 
 // subscribePerson handles a subscribe command for a "p:" channel. The reply contains the user's card.

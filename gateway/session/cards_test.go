@@ -7,11 +7,11 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // cardFixture is a fixture whose users have cards. By default, all users can see each other's presence.

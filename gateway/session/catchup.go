@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // Socket writes dominate the cost of delivery. When an event fans out to many sessions, their flushes are

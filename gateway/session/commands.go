@@ -8,13 +8,13 @@ import (
 	"github.com/centrifugal/protocol"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // Receive handles one message from the client. It keeps no reference to message.

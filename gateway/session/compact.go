@@ -3,8 +3,8 @@ package session
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 // Most channels are up to date and need no recheck. A session packs each such channel into 8 bytes, so

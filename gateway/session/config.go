@@ -8,12 +8,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/activity"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/activity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
 )
 
 // A Backend runs calls and reads logs. The host implements it. Its methods never block, and call done

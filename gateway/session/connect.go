@@ -12,13 +12,13 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // A connection is established in three steps. Between them, the session waits for the backend without

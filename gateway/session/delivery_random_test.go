@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // modelClient is a client that checks every frame for consistency.

@@ -3,7 +3,7 @@ package session
 import (
 	"errors"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 // A Disconnect is a reason for the server to close a session. SDKs reconnect unless the code is terminal:

@@ -16,12 +16,12 @@ import (
 	"github.com/centrifugal/protocol"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/wire"
 )
 
 // sharedRegistry is built once, because that takes longer than most tests.

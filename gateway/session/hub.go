@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
 )
 
 // A Hub holds a node's sessions and fans events out to them. It implements the host's Listener interface.

@@ -4,8 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 // An Inbox passes events and the replies to commands from the publishing goroutine to one event loop, in order. The

@@ -3,9 +3,9 @@ package session
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 func connectWithInbox(t *testing.T) (*fixture, *fakeConn, entity.Ref) {

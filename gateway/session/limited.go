@@ -1,8 +1,8 @@
 package session
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // updateLimited applies the start or end of a user's limit to their sessions, which stay connected. As with a

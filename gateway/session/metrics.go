@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // metrics holds a Hub's Prometheus metrics. Labels never contain user ids or user content.

@@ -1,8 +1,8 @@
 package session
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // parseChannel resolves a channel name to a log. It returns false for invalid names and other users' logs,

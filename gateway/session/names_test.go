@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // Features can add entity kinds that this package does not know. Clients receive their logs like conversation logs,

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // Policy keys for session limits and timeouts.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // presences returns a fixture, and a function that returns the presence changes reported to the backend.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 const (

@@ -1,8 +1,8 @@
 package session
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Access to a post's comments depends on other entities: the tribe, the author and the reader. The

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // In a cluster, a user is online, or in a room, if that is true on any node. Each hub therefore broadcasts

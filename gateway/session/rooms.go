@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // rooms tracks the occupants of each room. Occupancy is derived only from live subscriptions, so a crash

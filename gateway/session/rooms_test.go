@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // room creates the room c:7 with the given capacity, connects the users, and allows them to enter.

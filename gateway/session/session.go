@@ -8,12 +8,12 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/policy"
-	"kith/gateway/activity"
-	"kith/gateway/auth"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/policy"
+	"kith.example/gateway/activity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/wire"
 )
 
 // state is a session's lifecycle state. It only moves forward.

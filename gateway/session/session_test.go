@@ -9,12 +9,12 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/gateway/auth"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // after advances the clock by d and returns the frames that fc receives.

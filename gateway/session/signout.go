@@ -3,8 +3,8 @@ package session
 import (
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Signing out a device, or erasing or restricting a user, publishes an event after the results of all

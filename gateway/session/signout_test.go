@@ -6,10 +6,10 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // on connects one of ann's devices.

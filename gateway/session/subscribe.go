@@ -5,8 +5,8 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A client watches a conversation by subscribing to its channel explicitly, which is the only way to

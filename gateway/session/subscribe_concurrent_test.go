@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // syncBackend is a Backend that answers on the caller's goroutine.

@@ -3,7 +3,7 @@ package session
 import (
 	"sync"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // subscriberIndex maps a conversation to the sessions that hold its channel. A conversation is indexed

@@ -5,7 +5,7 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // While the replica set of a log is unavailable, the log's channel is suspended. It keeps its position, and the

@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 // BenchmarkIdleConnection measures the gateway's memory per idle connection, including gnet's state and the session.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
 )
 
 // Config configures a Server. Only Hub is required.

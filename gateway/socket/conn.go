@@ -10,9 +10,9 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 // closeGrace is how long the server waits for the client to close its side. Closing a socket with unread

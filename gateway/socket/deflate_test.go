@@ -9,8 +9,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 // dialWithDeflate opens a WebSocket that compresses every message. It returns a function that sends a command with

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/session"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/session"
 )
 
 // goClient is a client.Client that records the events it receives.

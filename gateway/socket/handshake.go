@@ -6,8 +6,8 @@ import (
 	"net"
 	"sync"
 
-	"kith/gateway/socket/tlsloop"
-	"kith/gateway/wire"
+	"kith.example/gateway/socket/tlsloop"
+	"kith.example/gateway/wire"
 )
 
 // handshake runs a TLS handshake on its own goroutine, because handshakes are CPU-intensive and crypto/tls

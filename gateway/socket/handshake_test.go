@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // firstMessage returns the first message of a TLS client.

@@ -18,10 +18,10 @@ import (
 	"github.com/panjf2000/gnet/v2"
 	"golang.org/x/sys/unix"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
-	"kith/gateway/socket/tlsloop"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
+	"kith.example/gateway/socket/tlsloop"
+	"kith.example/gateway/wire"
 )
 
 // An httpConn is a connection that an event loop has handed off to the HTTP server, which serves it on its

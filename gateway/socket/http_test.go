@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // withHTTP makes one address accept HTTP and WebSockets.

@@ -11,9 +11,9 @@ import (
 	"github.com/centrifugal/protocol"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // sendRequest returns a Messages.Send request in the given payload format. In JSON, it escapes a lone surrogate as

@@ -9,9 +9,9 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 // A loop is one of gnet's event loops, with its connections.

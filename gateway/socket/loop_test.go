@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 func TestLoop_ReadsWhileAlwaysBusy(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 // panicTrigger panics once, on the nth call of hit after it is armed.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // behindProxy starts a server that trusts some proxies and allows two connections for each

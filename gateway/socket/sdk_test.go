@@ -15,8 +15,8 @@ import (
 	"github.com/centrifugal/centrifuge-go"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // sdkClient is an unmodified Centrifuge client whose connection the test can cut.

@@ -16,9 +16,9 @@ import (
 	"github.com/panjf2000/gnet/v2"
 	"golang.org/x/time/rate"
 
-	"kith/actors/limiter"
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
 )
 
 // Server accepts client connections and runs their sessions on gnet event loops.

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A loadShedder rejects calls when an event loop falls behind. Requests then wait in socket buffers, where the

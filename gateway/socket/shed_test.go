@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 func TestShedder_AdmitsShareOfLongRound(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 func TestWebSocket_Handshake(t *testing.T) {

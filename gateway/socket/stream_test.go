@@ -13,10 +13,10 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 // rawTCP makes the server listen for raw TCP.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"io"
 
-	"kith/gateway/socket/tlsloop"
-	"kith/gateway/wire"
+	"kith.example/gateway/socket/tlsloop"
+	"kith.example/gateway/wire"
 )
 
 // tlsState is the TLS state of a connection.

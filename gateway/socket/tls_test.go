@@ -14,9 +14,9 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
-	"kith/gateway/certs"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/gateway/certs"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // clientTLS accepts every certificate, because certificates are tested in package certs.

@@ -3,9 +3,9 @@ package socket
 import (
 	"net/netip"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
 )
 
 // A connection is unauthenticated until it sends a valid token. Such connections are limited per IP

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // waitFor polls done until it returns true, and fails the test after testTimeout.

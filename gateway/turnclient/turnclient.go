@@ -14,7 +14,7 @@ import (
 	"github.com/pion/stun/v4"
 	"github.com/pion/turn/v5"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A Conn is a TURN allocation. Its LocalAddr is the relayed address.

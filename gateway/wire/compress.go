@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/gateway/wire/deflate"
+	"kith.example/gateway/wire/deflate"
 )
 
 // One response can hold the messages of many users, so only its structure is compressed. Private values are copied

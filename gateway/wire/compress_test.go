@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // syncPageWith returns a sync response in which each chat's last message and draft have the given text.

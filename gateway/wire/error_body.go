@@ -3,7 +3,7 @@ package wire
 import (
 	"encoding/json"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // An ErrorBody is the JSON form of an entity.Error. Over HTTP, its fields are part of the problem

@@ -3,7 +3,7 @@ package wire
 import (
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Dialect is the encoding that one session uses.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // AppendJSON appends a message of kith.v1 as compact JSON: fields by their proto names,

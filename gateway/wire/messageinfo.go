@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // messageInfo is the precomputed metadata for encoding and decoding one message type.

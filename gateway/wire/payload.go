@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Payload is the encoding of the kith.v1 messages inside RPCs and publications. Each

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Generated code (vtprotobuf) is faster than the reflection-based library: 0.6 µs versus 0.9 µs to decode

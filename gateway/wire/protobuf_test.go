@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // FuzzProto checks that this package and the protobuf library accept the same inputs, and decode and encode them

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // An Opcode is the type of a WebSocket frame.

@@ -16,9 +16,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/dustin/go-humanize"
 
-	"kith/actors/entity"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // blobStore is the part of objects.Bucket that the log uses. Keys are slash-separated paths, and writes are atomic.

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 // Key prefixes in the bucket, relative to the configured prefix.

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/entity"
-	"kith/internal/datadir"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/entity"
+	"kith.example/internal/datadir"
+	"kith.example/storage/objects/objectstest"
 )
 
 func must(t *testing.T, err error) {

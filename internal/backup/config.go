@@ -8,7 +8,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 // Config is the [backup] section of the configuration.

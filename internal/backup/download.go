@@ -12,8 +12,8 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"kith/internal/datadir"
-	"kith/storage/objects"
+	"kith.example/internal/datadir"
+	"kith.example/storage/objects"
 )
 
 // Download copies the named backup and the current erasure list into dir, which must be empty. It returns a backup

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/internal/datadir"
-	"kith/storage/objects"
+	"kith.example/internal/datadir"
+	"kith.example/storage/objects"
 )
 
 // maxListAttempts limits retries when another server replaces the erasure list during a read.

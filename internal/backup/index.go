@@ -11,8 +11,8 @@ import (
 	"io"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/storage/objects"
 )
 
 // A file is an entry in the index of a Set. An index is a sequence of JSON objects.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // signingKeysFile contains the signing keys by tenant, as sealed JSON. Unlike the key files of a data

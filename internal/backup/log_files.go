@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // A FileQueue tracks the uploaded files that are not in the log yet. Each has an empty marker file, so the queue survives a

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/storage"
-	"kith/storage/keyring"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
+	"kith.example/storage/kv"
 )
 
 // flakyBlobs fails its writes while down is set.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // ProbeDir tests that backups can be written to dir, which it creates if needed.

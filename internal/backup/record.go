@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/storage/kv"
+	"kith.example/actors/entity"
+	"kith.example/storage/kv"
 )
 
 // A record is one group of writes, encoded by kv.AppendWrites. Most groups are commits, and write the revision row.

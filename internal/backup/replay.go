@@ -9,11 +9,11 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/entity"
-	"kith/storage"
-	"kith/storage/keyring"
-	"kith/storage/kv"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
+	"kith.example/storage/kv"
+	"kith.example/storage/objects"
 )
 
 const (

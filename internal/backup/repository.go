@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/storage"
-	"kith/storage/keyfile"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
 )
 
 // Repository holds backups in a directory and, optionally, an S3 bucket. Several servers may share the

@@ -14,8 +14,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // A segment's content is a sequence of length-prefixed fields: its own key at the destination, and then the records.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // segmentTargetBytes is the size at which a Shipper stops merging spool files into one segment.

@@ -15,10 +15,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/record"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage"
-	"kith/storage/cryptfs"
-	"kith/storage/keyfile"
-	"kith/storage/kv"
+	"kith.example/storage"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/kv"
 )
 
 // MaxBacklogBytes limits the commits that wait on the data disk for the destination. Older ones are dropped, and a new

@@ -15,8 +15,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/storage/objects"
 )
 
 // An Upload is a backup on its way to a bucket. One node calls Begin, a node of each replica set calls UploadSet,

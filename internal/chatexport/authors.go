@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func must[T any](v T, err error) T {

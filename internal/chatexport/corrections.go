@@ -10,7 +10,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"kith/actors/conversation"
+	"kith.example/actors/conversation"
 )
 
 const (

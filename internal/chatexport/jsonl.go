@@ -10,10 +10,10 @@ import (
 	"regexp"
 	"strconv"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // maxLineBytes limits a line of text. It is the largest JSON value that package wire decodes.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

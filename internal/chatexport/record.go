@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // FilePrefix starts a media ref that names a file of the export, such as "file:photos/a.jpg".

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/unicode/norm"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

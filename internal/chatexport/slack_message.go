@@ -14,7 +14,7 @@ import (
 	"go.mau.fi/util/emojishortcodes"
 	"go.mau.fi/util/variationselector"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 type slackMessage struct {

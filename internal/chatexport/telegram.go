@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

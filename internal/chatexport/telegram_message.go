@@ -11,7 +11,7 @@ import (
 
 	"go.mau.fi/util/variationselector"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // telegramHeader has the fields of a message that the first pass needs.

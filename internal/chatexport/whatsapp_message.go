@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // iOS starts each text that WhatsApp generated with the direction mark of the app's language. That identifies the text

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 )
 
 // bugs has hooks that misuse data, for the fault "bug NAME".

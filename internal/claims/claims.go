@@ -15,7 +15,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // Status is the kind of evidence that a claim has.

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"unicode"
 
-	"kith/actors/policy"
-	"kith/actors/sim"
-	"kith/internal/claims"
-	_ "kith/internal/intrusion" // Declares a policy key that a claim requires.
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
+	"kith.example/internal/claims"
+	_ "kith.example/internal/intrusion" // Declares a policy key that a claim requires.
 )
 
 // missingClaims is the number of claims that lack a feature or a proof. Never raise it.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/claims"
+	"kith.example/internal/claims"
 )
 
 const (

@@ -16,14 +16,14 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
-	"kith/internal/claims"
-	"kith/internal/claims/claimstest"
-	"kith/internal/export"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
+	"kith.example/internal/claims"
+	"kith.example/internal/claims/claimstest"
+	"kith.example/internal/export"
 )
 
 // TestScripts runs testdata/ID.txt for each tested claim, after testdata/setup/users.txt.

@@ -15,11 +15,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
 )
 
 // AdminFlags select the server that an operator command connects to.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 func TestAdminFlags_DistrustsDefaultDirOwner(t *testing.T) {

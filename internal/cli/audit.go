@@ -9,8 +9,8 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/feature/moderation/audit"
-	"kith/gateway/httpapi"
+	"kith.example/actors/feature/moderation/audit"
+	"kith.example/gateway/httpapi"
 )
 
 // AuditCmd reads and verifies an audit log.

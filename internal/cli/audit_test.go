@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 func (s *testServer) auditFlags() AuditFlags { return AuditFlags{AdminFlags: s.adminFlags()} }

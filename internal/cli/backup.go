@@ -14,9 +14,9 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
-	"kith/gateway/httpapi"
-	"kith/internal/backup"
-	"kith/internal/config"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
 )
 
 // BackupsCmd groups the backup commands.

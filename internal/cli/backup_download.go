@@ -12,14 +12,14 @@ import (
 	"strings"
 	"syscall"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/storage"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
 )
 
 // A download selects a backup in S3.

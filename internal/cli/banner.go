@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/gateway/socket"
-	"kith/internal/config"
-	"kith/internal/server"
-	"kith/internal/service/signin"
+	"kith.example/actors/entity"
+	"kith.example/gateway/socket"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
+	"kith.example/internal/service/signin"
 )
 
 // demoUsers are the demo users for trying out a new server.

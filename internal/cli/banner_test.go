@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kith/gateway/client"
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/client"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 // captureTerminal runs print with a pseudoterminal as standard output, and returns the output, which must fit in the

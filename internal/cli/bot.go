@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // BotCmd manages bots.

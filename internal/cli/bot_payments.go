@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // maxCredentialBytes limits the input of `kith bot payments`, which is two secrets of up to 255 bytes.

@@ -13,11 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/gateway/wire"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/wire"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // CallCmd calls an API method on a running server, or lists the available methods.

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/socket"
-	"kith/gateway/wire"
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/socket"
+	"kith.example/gateway/wire"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 func TestCall_WorksOnEveryTransport(t *testing.T) {

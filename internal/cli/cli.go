@@ -10,9 +10,9 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/willabides/kongplete"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/internal/server"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/internal/server"
 )
 
 // commandLine declares the top-level commands.

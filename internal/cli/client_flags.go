@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/client"
-	"kith/gateway/wire"
-	"kith/internal/config"
+	"kith.example/gateway/client"
+	"kith.example/gateway/wire"
+	"kith.example/internal/config"
 )
 
 // ClientFlags select the server to connect to and the user to act as.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // ClockCmd groups the clock commands.

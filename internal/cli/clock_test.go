@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // The system clock has jumped a year ahead since the last commit, but the monotonic clock has not. Users keep their

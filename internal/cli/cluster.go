@@ -11,11 +11,11 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // ClusterCmd groups the cluster commands, which can be run on any node.

@@ -4,7 +4,7 @@ import (
 	"io"
 	"os"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // ClusterSplitCmd splits a replica set.

@@ -12,7 +12,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"kith/actors/cluster"
+	"kith.example/actors/cluster"
 )
 
 // ClusterStatusCmd shows the status of the cluster.

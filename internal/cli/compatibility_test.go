@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/host"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 // pastClock starts at a given time, so that a stored data directory never expires.

@@ -7,7 +7,7 @@ import (
 	"github.com/posener/complete"
 	"github.com/willabides/kongplete"
 
-	"kith/internal/server"
+	"kith.example/internal/server"
 )
 
 // CompletionCmd prints a shell completion script.

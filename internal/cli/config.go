@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"kith/internal/config"
+	"kith.example/internal/config"
 )
 
 // ConfigCmd groups the configuration commands.

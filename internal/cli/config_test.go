@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 func TestConfigShow_IncludesEnvironmentAndFlags(t *testing.T) {

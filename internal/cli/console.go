@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"os"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // ConsoleCmd prints a link to the console.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/storage"
 )
 
 func TestNewerContract_IsRefused(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // DeadLettersCmd lists and replays dead letters.

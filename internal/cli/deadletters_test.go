@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
 )
 
 func TestDeadLetters_ListAndReplay(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // A sign-in link carries its token in the URL fragment (#token=…), which browsers do not send to the

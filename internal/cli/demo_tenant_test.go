@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/auth"
-	"kith/gateway/client"
-	"kith/gateway/wire"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/client"
+	"kith.example/gateway/wire"
+	"kith.example/internal/server/servertest"
 )
 
 // A printed link signs the browser in. The web client then connects to the page's origin.

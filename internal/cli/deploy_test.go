@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 func TestDeploy_NotifiesSystemd(t *testing.T) {

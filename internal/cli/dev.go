@@ -13,13 +13,13 @@ import (
 	"slices"
 	"syscall"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/demo"
-	"kith/internal/demo/replay"
-	"kith/internal/payment/fake"
-	"kith/internal/server"
-	"kith/internal/service/signin"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/demo"
+	"kith.example/internal/demo/replay"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server"
+	"kith.example/internal/service/signin"
 )
 
 // DevCmd runs a development server with a demo town of simulated users.

@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"time"
 
-	"kith/internal/config"
-	"kith/internal/legal/processors"
-	"kith/internal/llm/fake"
-	"kith/internal/service/assistants"
+	"kith.example/internal/config"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/service/assistants"
 )
 
 // fakeModelPace is the delay per word. It is slow enough to watch an answer stream and cancel it.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
-	"kith/internal/service/assistants"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/assistants"
 )
 
 func TestDev_AddsAssistantUnlessConfigured(t *testing.T) {

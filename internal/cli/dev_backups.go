@@ -7,11 +7,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // keepBackupKey copies the key file of a temporary data directory to the permanent one, if a local backup needs it.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/backup"
-	"kith/internal/server/servertest"
+	"kith.example/internal/backup"
+	"kith.example/internal/server/servertest"
 )
 
 func TestDev_KeepsKeyOnlyForItsBackups(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/internal/demo"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/internal/demo"
+	"kith.example/internal/server/servertest"
 )
 
 // checkDemoBots runs the demo, and checks that its bots are in Ann's chat list and answer her.

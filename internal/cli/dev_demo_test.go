@@ -10,10 +10,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/demo"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/demo"
+	"kith.example/internal/server/servertest"
 )
 
 // dial connects as user, and calls event for each received event.

@@ -5,10 +5,10 @@ import (
 	"sync"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/internal/demo"
-	"kith/internal/e2ee"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/internal/demo"
+	"kith.example/internal/e2ee"
+	"kith.example/internal/server/servertest"
 )
 
 func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/config"
-	"kith/internal/llm"
-	"kith/internal/service/assistants"
+	"kith.example/internal/config"
+	"kith.example/internal/llm"
+	"kith.example/internal/service/assistants"
 )
 
 // listModelsTimeout is the timeout for listing models when `kith dev --model` starts.

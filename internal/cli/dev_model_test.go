@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/config"
+	"kith.example/internal/config"
 )
 
 func TestDev_ModelFlag(t *testing.T) {

@@ -20,11 +20,11 @@ import (
 	"syscall"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/demo"
-	"kith/internal/service/signin"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/demo"
+	"kith.example/internal/service/signin"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // With RUN_AS_KITH set, the test binary acts as kith. Tests use this to run servers as separate processes.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/service/signin"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/signin"
 )
 
 // proxyTimeout is how long a request waits for a ready node. It allows for several leader elections.

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"os"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
-	"kith/internal/service/signin"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/signin"
 )
 
 func TestDev_KeepsRunningIfDemoFails(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/internal/config"
-	"kith/internal/doctor"
+	"kith.example/internal/config"
+	"kith.example/internal/doctor"
 )
 
 // DoctorCmd checks a running server.

@@ -8,10 +8,10 @@ import (
 	"net/url"
 	"slices"
 
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/doctor"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/doctor"
 )
 
 // diagnoseGateway runs the checks in this process, because a gateway has no operator socket.

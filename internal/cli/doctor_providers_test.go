@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/certs"
-	"kith/internal/payment/fake"
+	"kith.example/gateway/certs"
+	"kith.example/internal/payment/fake"
 )
 
 func TestDoctor_TriesStripeCheckout(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // wantFindings runs one check, and expects each text in its output. The command must fail if and only if the first text

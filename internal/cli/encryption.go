@@ -12,8 +12,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith/gateway/httpapi"
-	"kith/storage/keyring"
+	"kith.example/gateway/httpapi"
+	"kith.example/storage/keyring"
 )
 
 // EncryptionCmd groups the commands for encryption at rest.

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/keyring"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/keyring"
 )
 
 func (s *testServer) encryptionFlags() EncryptionFlags {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
 )
 
 // EraseCmd erases a user.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 // ExamplesCmd prints API examples that work against a running server.

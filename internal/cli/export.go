@@ -9,9 +9,9 @@ import (
 	"os"
 	"slices"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // ExportCmd exports a user's data to a ZIP file.

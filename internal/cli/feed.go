@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/wire"
-	"kith/internal/config"
-	"kith/internal/demo/irc"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/wire"
+	"kith.example/internal/config"
+	"kith.example/internal/demo/irc"
 )
 
 // FeedCmd replays an IRC log into a group, with one connection per user, and verifies that the group's

@@ -9,8 +9,8 @@ import (
 	"os"
 	"strings"
 
-	"kith/gateway/httpapi"
-	"kith/internal/service/files"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/files"
 )
 
 // FilesCmd groups the file storage commands.

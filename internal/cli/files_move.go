@@ -12,7 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith/internal/server"
+	"kith.example/internal/server"
 )
 
 const (

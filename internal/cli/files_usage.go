@@ -13,7 +13,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith/internal/service/console"
+	"kith.example/internal/service/console"
 )
 
 // FilesTopCmd shows the largest consumers of file storage.

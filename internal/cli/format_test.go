@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
 )
 
 // downgradeFormat sets a store's format to the previous version, and removes the lock file, which backups also lack.

@@ -10,10 +10,10 @@ import (
 	"os/signal"
 	"syscall"
 
-	"kith/gateway/socket"
-	"kith/gateway/wire"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/gateway/socket"
+	"kith.example/gateway/wire"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // GatewayCmd runs one gateway.

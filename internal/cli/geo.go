@@ -7,8 +7,8 @@ import (
 	"io"
 	"os"
 
-	"kith/geo"
-	"kith/internal/config"
+	"kith.example/geo"
+	"kith.example/internal/config"
 )
 
 // GeoCmd groups the area map commands.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/geo"
-	"kith/internal/config"
+	"kith.example/geo"
+	"kith.example/internal/config"
 )
 
 func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"testing"
 
-	"kith/internal/server/servertest"
-	"kith/internal/service/files"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/files"
 )
 
 // testServer adds this package's helpers to a server.

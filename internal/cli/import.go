@@ -19,12 +19,12 @@ import (
 
 	"kith.example/sdk/go/transport"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/chatexport"
-	"kith/internal/config"
-	"kith/internal/importer"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/chatexport"
+	"kith.example/internal/config"
+	"kith.example/internal/importer"
 )
 
 // ImportCmd imports chat history from another service.

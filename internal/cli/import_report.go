@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/chatexport"
-	"kith/internal/importer"
+	"kith.example/internal/chatexport"
+	"kith.example/internal/importer"
 )
 
 // importLogEvery is the interval between progress lines if the output is not a terminal.

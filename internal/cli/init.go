@@ -19,13 +19,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 //go:embed init.toml.tmpl

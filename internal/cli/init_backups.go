@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // BackupFlags are the flags of `kith init` that say where backups go.

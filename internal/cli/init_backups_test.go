@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/monitor"
-	"kith/internal/server/servertest"
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/host"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/monitor"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 // otherDisk returns a directory that does not exist yet, on another file system than t.TempDir.

@@ -18,9 +18,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/cluster"
-	"kith/internal/config"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster"
+	"kith.example/internal/config"
+	"kith.example/storage/keyfile"
 )
 
 const joinedHeader = `# Kith configuration, written by "kith init --join". Except for the addresses

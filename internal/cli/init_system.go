@@ -14,10 +14,10 @@ import (
 	"strings"
 	"syscall"
 
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
 )
 
 // These match deploy/kith.service.

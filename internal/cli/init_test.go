@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/user"
-	"kith/internal/config"
-	"kith/internal/server/servertest"
-	"kith/internal/service/signin"
+	"kith.example/actors/user"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/signin"
 )
 
 func newInitCmd(dir string) *InitCmd {

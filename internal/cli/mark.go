@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"os"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // MarkCmd sets or removes the badge next to a user's name.

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/internal/claims"
-	"kith/internal/doctor"
-	"kith/internal/server"
+	"kith.example/internal/claims"
+	"kith.example/internal/doctor"
+	"kith.example/internal/server"
 )
 
 // PolicyCmd groups the commands about privacy policies.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kith/internal/config"
+	"kith.example/internal/config"
 )
 
 // promptWidth fits an 80-column terminal.

@@ -15,16 +15,16 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
-	"kith/storage/objects"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
+	"kith.example/storage/objects"
 )
 
 // RestoreCmd creates a data directory from a backup.

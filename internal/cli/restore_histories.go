@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/internal/backup"
-	"kith/internal/server"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/internal/backup"
+	"kith.example/internal/server"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // laterHistories returns the newest checkpoint of each history that the server began after the backup, oldest first.

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/auth"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/gateway/auth"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // A keyPlan holds the keys of a restored data directory in memory, so that a restore finds every key problem

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/auth"
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/gateway/auth"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 const backedUpText = "a canary in the backup"

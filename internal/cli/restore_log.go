@@ -12,15 +12,15 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster"
-	feature "kith/actors/feature/messaging/files"
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/actors/cluster"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // A logReport says what a restore has taken from the log.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/backup"
-	"kith/internal/config"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
 )
 
 // A restorePoint is the state that a restore aims for: a backup, and how far the log continues it.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"kith/internal/backup"
-	"kith/internal/datadir"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
 )
 
 // maxHeartbeatAge is how recently a log must have been up to date to count as complete without the operator's word.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 func TestSalvage_RefusesStoreWithoutNodeRows(t *testing.T) {

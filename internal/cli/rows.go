@@ -16,10 +16,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
-	"kith/internal/server"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
+	"kith.example/internal/server"
+	"kith.example/storage"
 )
 
 // RowsCmd prints the stored rows of a user or conversation.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // runRows runs kith rows and returns its standard output and standard error.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"kith/actors/cluster"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/actors/cluster"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // ServeCmd runs one node, or a gateway if the configuration has a gateway's invitation.

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
 )
 
 // backupListTimeout limits the wait for a backup destination before a start with no data.

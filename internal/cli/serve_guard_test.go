@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // serveOnce runs kith serve until it is ready, and stops it. If the server does not start, the error is its output.

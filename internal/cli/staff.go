@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 var allStaffRoles = []string{"support", "moderator", "privacy", "auditor", "admin"}

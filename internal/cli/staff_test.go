@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 func TestStaff_AddRemoveAndList(t *testing.T) {

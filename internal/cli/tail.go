@@ -12,8 +12,8 @@ import (
 	"strings"
 	"syscall"
 
-	"kith/actors/entity"
-	"kith/gateway/client"
+	"kith.example/actors/entity"
+	"kith.example/gateway/client"
 )
 
 // TailCmd streams the events of one conversation, one user or all conversations.

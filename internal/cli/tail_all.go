@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 const (

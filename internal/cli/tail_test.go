@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // startTail runs `kith tail` until the test ends or stop is called. stop returns the command's error.

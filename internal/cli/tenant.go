@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
 )
 
 // TenantCmd manages the tenants of a running server.

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
 )
 
 // CallbackCmd manages a tenant's callbacks.

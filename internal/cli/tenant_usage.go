@@ -12,7 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // TenantUsageCmd shows a tenant's quotas and daily usage.

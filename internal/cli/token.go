@@ -13,11 +13,11 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/storage/keyring"
 )
 
 // TokenCmd issues a user token signed with the server-generated key. It works only for tenants without

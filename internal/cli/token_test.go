@@ -11,10 +11,10 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 // runToken runs `kith token` with args, and returns its output.

@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kith/internal/config"
-	"kith/internal/monitor"
-	"kith/internal/service/console"
+	"kith.example/internal/config"
+	"kith.example/internal/monitor"
+	"kith.example/internal/service/console"
 )
 
 // TopCmd shows live server statistics.

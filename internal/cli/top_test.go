@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/monitor"
-	"kith/internal/server/servertest"
-	"kith/internal/service/console"
+	"kith.example/internal/monitor"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/console"
 )
 
 func TestTop_CountsHTTPAndWebSocketMessages(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // UnlockFlags supply the keys of an encrypted backup or store.

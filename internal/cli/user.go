@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"kith/internal/service/console"
+	"kith.example/internal/service/console"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/internal/service/console"
+	"kith.example/internal/service/console"
 )
 
 // encryptedChatsWarning describes what signing out all devices costs the user.

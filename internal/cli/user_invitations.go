@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // UserInviteCmd creates a one-time invitation.

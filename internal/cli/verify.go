@@ -11,17 +11,17 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	feature "kith/actors/feature/messaging/files"
-	"kith/internal/backup"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/internal/service/files"
-	"kith/storage"
-	"kith/storage/keyring"
-	"kith/storage/objects"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/internal/backup"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/internal/service/files"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
+	"kith.example/storage/objects"
 )
 
 // VerifyCmd checks a store for corruption and inconsistencies.

@@ -14,11 +14,11 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/storage"
 )
 
 // inconsistentDataDir returns the data directory of a stopped server. Its store lacks one event, and has a row of an

@@ -6,9 +6,9 @@ import (
 	"os"
 	"runtime"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server"
-	"kith/storage"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server"
+	"kith.example/storage"
 )
 
 // VersionCmd prints the version.

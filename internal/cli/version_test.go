@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/storage"
+	"kith.example/storage"
 )
 
 func TestVersion_PrintsStorageFormat(t *testing.T) {

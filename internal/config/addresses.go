@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strings"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/socket"
-	"kith/internal/service/calls"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/socket"
+	"kith.example/internal/service/calls"
 )
 
 // ConnectionsCeiling is the upper limit for max_connections. By default (fs.nr_open), Linux allows

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/user"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/user"
+	"kith.example/gateway/ratelimit"
 )
 
 func TestAddresses_ChangeLinksButNotRules(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 // maxCalendarDates limits the holidays, and separately the workdays. It is enough for decades.

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/internal/legal/processors"
-	"kith/internal/outbound"
+	"kith.example/actors/conversation"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/outbound"
 )
 
 // callbacksProcessor is the processor ID that labels all of a tenant's callbacks. It is valid without any

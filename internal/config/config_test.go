@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/backup"
-	"kith/internal/service/files"
-	"kith/internal/tracing"
-	"kith/storage/keyring"
+	"kith.example/actors/cluster"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/backup"
+	"kith.example/internal/service/files"
+	"kith.example/internal/tracing"
+	"kith.example/storage/keyring"
 )
 
 func must(t testing.TB, err error) {

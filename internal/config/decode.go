@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/conversation"
-	_ "kith/actors/feature" // Features declare the keys of policies.
-	"kith/actors/feature/messaging/files"
-	"kith/actors/feature/platform/webhooks"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	_ "kith.example/actors/feature" // Features declare the keys of policies.
+	"kith.example/actors/feature/messaging/files"
+	"kith.example/actors/feature/platform/webhooks"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // A problem is an error in one setting.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/auth"
-	"kith/internal/datadir"
-	"kith/internal/service/signin"
+	"kith.example/gateway/auth"
+	"kith.example/internal/datadir"
+	"kith.example/internal/service/signin"
 )
 
 // Diagnostic is a configuration error with its file and line.

@@ -3,8 +3,8 @@ package config
 import (
 	"path/filepath"
 
-	"kith/internal/datadir"
-	"kith/storage/keyring"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyring"
 )
 
 // DefaultHolder is the name of the key holder that is used if none is configured.

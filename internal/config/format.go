@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // redacted replaces secret values in output.

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // KeyReminder tells the operator where the encryption key is and how to save it. It returns "" if the data is

@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/gateway/auth"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
+	"kith.example/gateway/auth"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
 )
 
 // Set reports whether any key file is configured.

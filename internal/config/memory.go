@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/host"
-	"kith/internal/service/files"
+	"kith.example/actors/host"
+	"kith.example/internal/service/files"
 )
 
 // GoShare limits the Go heap to 1/GoShare of available memory. The rest is left for the store's block

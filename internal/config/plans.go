@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/policy"
-	"kith/internal/service/premium"
+	"kith.example/actors/policy"
+	"kith.example/internal/service/premium"
 )
 
 // A Plan is a named set of policy values, usually quotas.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/user"
+	"kith.example/actors/user"
 )
 
 // DevelopersTenant holds the accounts of the developer portal. It is an ordinary configured tenant, so that

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 const day = 24 * time.Hour

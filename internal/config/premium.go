@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/policy"
-	"kith/internal/payment"
+	"kith.example/actors/conversation"
+	"kith.example/actors/policy"
+	"kith.example/internal/payment"
 )
 
 // PremiumAccount returns the provider account that bills a tenant's premium and ads, or the portal's plans. It is

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/feature/billing/payments"
-	"kith/actors/user"
-	"kith/internal/legal/processors"
+	"kith.example/actors/feature/billing/payments"
+	"kith.example/actors/user"
+	"kith.example/internal/legal/processors"
 )
 
 // assistantPrefix is the prefix of processor IDs for assistant providers.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/cluster"
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/internal/legal/processors"
+	"kith.example/actors/cluster"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/internal/legal/processors"
 )
 
 // ClusterSettings returns the cluster settings, including this node's region.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"kith/internal/datadir"
+	"kith.example/internal/datadir"
 )
 
 // A Setup is what a node sends to an invited machine, from which `kith init --join` writes a configuration.

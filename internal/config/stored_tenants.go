@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/auth"
+	"kith.example/gateway/auth"
 )
 
 // storedSettings is the allow-list for the settings of stored tenants, as path.Match patterns. It must not

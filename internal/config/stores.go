@@ -9,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/actors/cluster"
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/actors/cluster"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 var errKeyringChanged = errors.New("another process changed the keyring after it was unlocked; try again")

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments and the defaults of the code")

@@ -8,16 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/automation/translations"
-	"kith/actors/feature/messaging/calls"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/gateway/session"
-	"kith/geo"
-	"kith/internal/legal"
-	"kith/internal/service/translate"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/automation/translations"
+	"kith.example/actors/feature/messaging/calls"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/gateway/session"
+	"kith.example/geo"
+	"kith.example/internal/legal"
+	"kith.example/internal/service/translate"
 )
 
 // The values of Tenant.Accounts.

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // Unlock opens the data directory's keyring and sets c.Keyring, unless it is set already. It leaves c.Keyring

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 func newDataDir(t *testing.T, set ...string) Config {

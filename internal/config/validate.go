@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/policy"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/policy"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 // tenantName matches valid tenant names. They must be safe to use in file names, metrics and environment

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 // Warnings describes settings that are valid but probably unintended. Each warning starts with the

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"net"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 const domainsWarning = "tls.domains does not work in a cluster, because Let's Encrypt's challenge can reach the wrong node; " +

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/outbound"
+	"kith.example/internal/outbound"
 )
 
 const (

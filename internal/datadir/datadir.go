@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // Names of the files and subdirectories in a data directory.

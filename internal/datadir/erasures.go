@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/storage/keyfile"
+	"kith.example/actors/entity"
+	"kith.example/storage/keyfile"
 )
 
 // ErasedFile is the name of the erasure list. Older backups still contain erased users, so the server

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // CopyFingerprints copies key fingerprints between data directories or backups and returns their tenant

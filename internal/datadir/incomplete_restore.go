@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // IncompleteRestoreFile holds the time of a restored state whose later changes are unknown. It exists from the restore

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // RevocationsFile holds the commands that a restored server repeats before it serves clients, one per line. It is encrypted

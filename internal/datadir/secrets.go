@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 // secretPaths lists the secrets other than signing keys: the cluster key, ACME accounts and ACME certificates.

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/storage/keyfile"
-	"kith/storage/keyring"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/keyring"
 )
 
 func TestResealSecrets_ConvertsOnlyGeneratedSecrets(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // ReadTenants returns the tenant names that WriteTenants recorded in dir. The result is empty if the file

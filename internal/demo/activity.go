@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // These durations apply at Config.Pace 1.

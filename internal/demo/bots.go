@@ -9,7 +9,7 @@ import (
 	"github.com/go-telegram/bot"
 	"github.com/go-telegram/bot/models"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // botOwner is the resident who owns the demo's bots.

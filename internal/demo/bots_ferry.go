@@ -10,7 +10,7 @@ import (
 	"github.com/go-telegram/bot"
 	"github.com/go-telegram/bot/models"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // ferryBot demonstrates commands, both kinds of keyboards, edits and inline mode.

@@ -8,7 +8,7 @@ import (
 	"github.com/go-telegram/bot"
 	"github.com/go-telegram/bot/models"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // shopBot demonstrates payments. It has no provider account, so `kith dev` uses the fake provider.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // StaffHint tells a newcomer where to find the demo's cases.

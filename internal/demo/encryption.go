@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/e2ee"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/e2ee"
 )
 
 const (

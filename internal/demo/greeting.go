@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const greeting = "Hi %s, welcome to town! 👋 I'm %s. Write to me any time, or browse the public chats to meet the others."

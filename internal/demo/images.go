@@ -10,8 +10,8 @@ import (
 	"math"
 	"sync"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 )
 
 // scenes maps the image names used in scripts to JPEG generators. Each image is rendered once, on first

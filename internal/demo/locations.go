@@ -8,9 +8,9 @@ import (
 	"math"
 	"time"
 
-	"kith/actors/pb"
-	"kith/geo"
-	"kith/internal/phone"
+	"kith.example/actors/pb"
+	"kith.example/geo"
+	"kith.example/internal/phone"
 )
 
 // The town follows its visitors: when a visitor turns on People Nearby, the residents and places move to

@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // action is an API call to make as the user named in by.

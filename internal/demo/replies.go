@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // visitorMessage is a visitor's message that a resident has received.

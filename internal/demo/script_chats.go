@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 // everybody is the keyword in a user list that expands to all users not yet listed.

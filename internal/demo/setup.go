@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 )
 
 // A chat is the runtime state of a conversation. Chat is nil if a visitor created the conversation.

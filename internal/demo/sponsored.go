@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // createCampaign gives the built-in script's channel a topic and a matching ad, if the tenant shows ads.

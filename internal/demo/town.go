@@ -15,11 +15,11 @@ import (
 	"github.com/go-telegram/bot"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/geo"
-	"kith/internal/e2ee"
-	"kith/internal/phone"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/geo"
+	"kith.example/internal/e2ee"
+	"kith.example/internal/phone"
 )
 
 // A Config configures a town.

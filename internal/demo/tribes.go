@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/geo"
 )
 
 // harbour, in Sai Kung, is the location of all meetups. It is also the tribes' home until the town moves

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"kith/docs"
+	"kith.example/docs"
 )
 
 type page struct {

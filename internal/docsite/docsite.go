@@ -15,10 +15,10 @@ import (
 	"path"
 	"sync"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/sdk/typescript"
-	"kith/web"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/sdk/typescript"
+	"kith.example/web"
 )
 
 const (

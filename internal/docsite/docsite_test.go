@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/policy"
-	"kith/docs/example/todos"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/policy"
+	"kith.example/docs/example/todos"
+	"kith.example/gateway/wire"
 )
 
 // example returns the server of docs/example, with a tenant for each profile.

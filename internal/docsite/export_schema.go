@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
-	"kith/docs"
+	"kith.example/actors/pb"
+	"kith.example/docs"
 )
 
 const exportSchemaPath = home + "/export.schema.json"

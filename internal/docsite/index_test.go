@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"kith/docs"
+	"kith.example/docs"
 )
 
 var rewrite = flag.Bool("rewrite", false, "regenerate docs/README.md")

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // isPublic reports whether the documentation may show the value of k. Only the sizes and durations that

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 type object = map[string]any

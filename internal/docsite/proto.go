@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"strings"
 
-	publicproto "kith/sdk/proto"
+	publicproto "kith.example/sdk/proto"
 )
 
 const (

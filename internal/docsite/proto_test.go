@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
 )
 
 func TestProto_IncludesCustomFeatureOnlyOnItsServer(t *testing.T) {

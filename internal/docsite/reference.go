@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const summary = "Kith is a messaging server. Call its methods over WebSocket with the standard Centrifuge SDKs, " +

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/docs"
+	"kith.example/docs"
 )
 
 var repository = os.DirFS("../..")

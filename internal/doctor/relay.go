@@ -3,8 +3,8 @@ package doctor
 import (
 	"context"
 
-	"kith/actors/pb"
-	"kith/gateway/turnclient"
+	"kith.example/actors/pb"
+	"kith.example/gateway/turnclient"
 )
 
 // CheckRelay allocates a relayed address (RFC 8656) at one URL of a TURN server.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/certs"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/certs"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

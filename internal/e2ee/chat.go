@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // A Chat is a [*Conversation] or a [*SecretChat].

@@ -10,7 +10,7 @@ import (
 
 	"maunium.net/go/mautrix/crypto/goolm/session"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A Conversation is an encrypted direct conversation or group. Use the ordinary API to create it, change its

@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"maunium.net/go/mautrix/crypto/goolm/account"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/gateway/client"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 )
 
 var (

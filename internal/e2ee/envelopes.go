@@ -12,7 +12,7 @@ import (
 	"maunium.net/go/mautrix/crypto/olm"
 	"maunium.net/go/mautrix/id"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

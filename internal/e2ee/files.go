@@ -12,8 +12,8 @@ import (
 
 	"filippo.io/age"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 )
 
 const (

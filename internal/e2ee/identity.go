@@ -14,7 +14,7 @@ import (
 	"maunium.net/go/mautrix/crypto/goolm/pk"
 	"maunium.net/go/mautrix/id"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // identitySecrets contains the private cross-signing keys, in unpadded base64.

@@ -10,7 +10,7 @@ import (
 	"maunium.net/go/mautrix/crypto/olm"
 	"maunium.net/go/mautrix/id"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // maxMailboxPages limits one pass to the capacity of a mailbox, so that a flood cannot block Sync.

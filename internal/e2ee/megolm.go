@@ -14,7 +14,7 @@ import (
 	"maunium.net/go/mautrix/crypto/goolm/session"
 	"maunium.net/go/mautrix/id"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A SecretChat is a chat between two devices, of which the server has no record. A device accepts all

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // maxInvitations limits the invitations that wait for `start`. Beyond it, the oldest is dropped.

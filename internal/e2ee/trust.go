@@ -15,7 +15,7 @@ import (
 	"maunium.net/go/mautrix/crypto/signatures"
 	"maunium.net/go/mautrix/id"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // An identity contains a user's public cross-signing keys. The zero value means that they have none.

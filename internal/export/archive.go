@@ -24,9 +24,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/legal"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal"
 )
 
 // Format is the version of the archive layout, recorded in manifest.json.

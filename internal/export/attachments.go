@@ -10,9 +10,9 @@ import (
 	"strings"
 	"unicode"
 
-	conversations "kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	conversations "kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A Fetch opens a file with the same access checks as a download by the user. It returns an *entity.Error

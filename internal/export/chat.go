@@ -8,10 +8,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/money"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/money"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // A chat is a conversation's entry in the index.

@@ -5,10 +5,10 @@ import (
 	"io"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/internal/export"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/internal/export"
 )
 
 // badBlock is a Reader that fails on any row that contains text.

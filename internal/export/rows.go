@@ -11,10 +11,10 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/internal/legal"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/internal/legal"
 )
 
 // rows adds an entity's rows about the user to b.

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/entity"
-	_ "kith/actors/feature" // Registers the tables.
-	"kith/actors/pb"
-	"kith/internal/legal"
+	"kith.example/actors/entity"
+	_ "kith.example/actors/feature" // Registers the tables.
+	"kith.example/actors/pb"
+	"kith.example/internal/legal"
 )
 
 // Every exported table and field needs a label in Russian and Chinese.

@@ -20,9 +20,9 @@ import (
 
 	"kith.example/sdk/go/transport"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/chatexport"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/chatexport"
 )
 
 const (

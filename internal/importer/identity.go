@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
-	"kith/internal/chatexport"
+	"kith.example/actors/pb"
+	"kith.example/internal/chatexport"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 
 	"kith.example/sdk/go/transport"
 
-	"kith/actors/pb"
-	"kith/internal/chatexport"
+	"kith.example/actors/pb"
+	"kith.example/internal/chatexport"
 )
 
 const (

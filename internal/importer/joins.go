@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"kith/actors/pb"
-	"kith/internal/chatexport"
+	"kith.example/actors/pb"
+	"kith.example/internal/chatexport"
 )
 
 // addJoiners adds members at the current position. The group hides its history, so they read from here on.

@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/internal/chatexport"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/internal/chatexport"
 )
 
 const (

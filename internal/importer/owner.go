@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/internal/chatexport"
+	"kith.example/internal/chatexport"
 )
 
 // reasonNoParticipant is the Chat.Error of a private chat that is skipped, because none of its members is mapped.

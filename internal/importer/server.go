@@ -15,9 +15,9 @@ import (
 
 	"kith.example/sdk/go/transport"
 
-	"kith/actors/entity"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
 )
 
 const (

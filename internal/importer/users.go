@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/auth"
+	"kith.example/actors/pb"
+	"kith.example/gateway/auth"
 )
 
 // IsUsername reports whether a user in Options is given as "@username", instead of by ID.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // A fixture is a Detector with a fake clock. Tenant 1 has intrusion detection, and tenant 2 does not.

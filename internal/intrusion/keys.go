@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/storage/keyfile"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/storage/keyfile"
 )
 
 const (

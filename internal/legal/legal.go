@@ -26,7 +26,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 //go:embed developers kith words

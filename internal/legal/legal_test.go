@@ -10,10 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	_ "kith/actors/feature" // Declares the policy keys that tables refer to.
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	_ "kith.example/actors/feature" // Declares the policy keys that tables refer to.
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 func policyFor(t *testing.T) *policy.Policy {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // regionNotice returns Markdown paragraphs that name the server's region and the processors outside it. It

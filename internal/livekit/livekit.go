@@ -17,7 +17,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/internal/outbound"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Message is one turn of a chat, in the format of the OpenAI Chat Completions API.

@@ -18,8 +18,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"kith/internal/llm"
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/fake"
 )
 
 const (

@@ -26,9 +26,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/limiter"
-	"kith/internal/outbound"
-	"kith/storage/keyfile"
+	"kith.example/actors/limiter"
+	"kith.example/internal/outbound"
+	"kith.example/storage/keyfile"
 )
 
 // An Endpoint identifies a model on an OpenAI-compatible server.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm"
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/fake"
 )
 
 func TestChat_AdaptsToRejectedParameters(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"net/textproto"
 	"strings"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 const (

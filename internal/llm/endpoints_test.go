@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm"
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/fake"
 )
 
 func TestClient_EmbedsModeratesAndTranscribes(t *testing.T) {

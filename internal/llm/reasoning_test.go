@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm"
+	"kith.example/internal/llm"
 )
 
 func deltaEvent(delta string) string { return `data: {"choices":[{"delta":` + delta + "}]}\n\n" }

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/sys/unix"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 // sleepIsWork is a Cleaner.workClock that lets a test simulate work by sleeping.

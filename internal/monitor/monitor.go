@@ -15,8 +15,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/storage/keyfile"
+	"kith.example/actors/entity"
+	"kith.example/storage/keyfile"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"sync"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 // exhaust acquires all the connections that a party can get, and returns their number.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stripe/stripe-go/v85"
 
-	"kith/actors/money"
+	"kith.example/actors/money"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/payment"
-	"kith/internal/payment/fake"
+	"kith.example/internal/payment"
+	"kith.example/internal/payment/fake"
 )
 
 // buy returns a paid checkout.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/payment"
-	"kith/internal/payment/fake"
+	"kith.example/internal/payment"
+	"kith.example/internal/payment/fake"
 )
 
 // stripe-mock has no state, so the fake drives the scenarios, and stripe-mock validates a copy of each request.

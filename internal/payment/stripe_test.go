@@ -11,8 +11,8 @@ import (
 
 	"github.com/stripe/stripe-go/v85"
 
-	"kith/internal/payment"
-	"kith/internal/payment/fake"
+	"kith.example/internal/payment"
+	"kith.example/internal/payment/fake"
 )
 
 var shirt = payment.CheckoutRequest{Reference: "order-1", Title: "Shirt", Currency: "ISK", Amount: 2000, ReturnURL: "https://chat.example/"}

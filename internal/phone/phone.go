@@ -14,8 +14,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/geo"
-	"kith/geo/meeting"
+	"kith.example/geo"
+	"kith.example/geo/meeting"
 )
 
 const (

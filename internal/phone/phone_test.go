@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/geo"
-	"kith/geo/meeting"
+	"kith.example/geo"
+	"kith.example/geo/meeting"
 )
 
 var evening = time.Date(2026, 6, 16, 17, 57, 0, 0, time.UTC) // Three minutes before a 6-hour encounter period ends.

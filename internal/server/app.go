@@ -3,7 +3,7 @@ package server
 import (
 	"encoding/json"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // appAPILevel tells the Kith app whether it can use this server. Raise it, and requiredApiLevel in web/app, when the

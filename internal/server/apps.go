@@ -3,11 +3,11 @@ package server
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/service/apps"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/apps"
 )
 
 func (n *Node) appService() service {

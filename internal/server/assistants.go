@@ -3,15 +3,15 @@ package server
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/legal/processors"
-	"kith/internal/llm/moderation"
-	"kith/internal/service/aiapi"
-	"kith/internal/service/assistants"
-	"kith/internal/service/translate"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/service/aiapi"
+	"kith.example/internal/service/assistants"
+	"kith.example/internal/service/translate"
 )
 
 func (n *Node) assistantService() service {

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/moderation/audit"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/trust"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/moderation/audit"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/trust"
+	"kith.example/gateway/httpapi"
 )
 
 // serverLog is the tenant whose audit log records the actions that do not belong to a single tenant.

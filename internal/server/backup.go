@@ -14,15 +14,15 @@ import (
 	"time"
 	"unicode"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/messaging/files"
-	"kith/gateway/httpapi"
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/internal/monitor"
-	"kith/storage"
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/internal/monitor"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // maxBackupNameBytes leaves room for a suffix within the 255 bytes of a file name.

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"time"
 
-	"kith/actors/entity"
-	"kith/internal/backup"
+	"kith.example/actors/entity"
+	"kith.example/internal/backup"
 )
 
 const (

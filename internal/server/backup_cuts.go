@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/internal/backup"
-	"kith/internal/workgroup"
+	"kith.example/actors/cluster"
+	"kith.example/internal/backup"
+	"kith.example/internal/workgroup"
 )
 
 const (

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/internal/workgroup"
-	"kith/storage/objects"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/internal/workgroup"
+	"kith.example/storage/objects"
 )
 
 // Continuous backup is on if a destination or a schedule is configured, or a backup exists. Every node then records its commits

@@ -12,10 +12,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/robfig/cron/v3"
 
-	"kith/internal/backup"
-	"kith/internal/monitor"
-	"kith/internal/service/console"
-	"kith/internal/workgroup"
+	"kith.example/internal/backup"
+	"kith.example/internal/monitor"
+	"kith.example/internal/service/console"
+	"kith.example/internal/workgroup"
 )
 
 const (

@@ -14,10 +14,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/internal/backup"
-	"kith/internal/workgroup"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/internal/backup"
+	"kith.example/internal/workgroup"
 )
 
 // With several replica sets, one node of each set uploads that set's store. The node that started the backup only

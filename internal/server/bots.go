@@ -1,11 +1,11 @@
 package server
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/session"
-	"kith/internal/service/botapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/session"
+	"kith.example/internal/service/botapi"
 )
 
 func (n *Node) botService() service {

@@ -3,9 +3,9 @@ package server
 import (
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 // botHandlers returns the endpoints of `kith bot`, keyed by path under /admin/.

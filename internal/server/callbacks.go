@@ -10,15 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/feature/platform/tenants"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/outbound"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/platform/tenants"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/outbound"
+	"kith.example/internal/service/webhooks"
 )
 
 // callbackRPCs holds the calls to the leaders, which make all requests to callbacks.

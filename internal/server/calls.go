@@ -3,8 +3,8 @@ package server
 import (
 	"context"
 
-	"kith/gateway/httpapi"
-	"kith/internal/service/calls"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/calls"
 )
 
 func (n *Node) callService() service {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"kith/actors/pb"
-	"kith/internal/monitor"
+	"kith.example/actors/pb"
+	"kith.example/internal/monitor"
 )
 
 // A relayStatusRequest is the body of POST /admin/calls.

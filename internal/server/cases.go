@@ -7,13 +7,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/actors/trust"
-	"kith/internal/llm/moderation"
-	"kith/internal/service/review"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/actors/trust"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/service/review"
 )
 
 func (n *Node) contentReviewService() service {

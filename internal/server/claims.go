@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/trust"
-	"kith/internal/claims"
-	"kith/internal/doctor"
-	"kith/internal/legal"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/trust"
+	"kith.example/internal/claims"
+	"kith.example/internal/doctor"
+	"kith.example/internal/legal"
 )
 
 // A PolicyReport is the response of POST /admin/policy/check.

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/internal/datadir"
-	"kith/storage/keyfile"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyfile"
 )
 
 // clockWait is how long a node waits for time synchronization before accepting connections. After boot,

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"os"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
 )
 
 // An Invitation is the response to httpapi.ClusterInvite and httpapi.ClusterInviteGateway.

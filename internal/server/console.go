@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/policy"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/monitor"
-	"kith/internal/service/console"
-	"kith/web"
+	"kith.example/actors/policy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/monitor"
+	"kith.example/internal/service/console"
+	"kith.example/web"
 )
 
 // openConsole creates the operator console. Call it after all metrics are registered.

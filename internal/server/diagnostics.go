@@ -3,8 +3,8 @@ package server
 import (
 	"context"
 
-	"kith/gateway/httpapi"
-	"kith/internal/service/diagnostics"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/diagnostics"
 )
 
 func (n *Node) diagnosticsService() service {

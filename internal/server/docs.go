@@ -4,9 +4,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/docsite"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/docsite"
 )
 
 // mountDocs serves the documentation, unless it is disabled. It shows the tenants' limits, so the first

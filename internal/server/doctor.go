@@ -9,11 +9,11 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/doctor"
-	"kith/internal/legal"
-	"kith/internal/monitor"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/doctor"
+	"kith.example/internal/legal"
+	"kith.example/internal/monitor"
 )
 
 // A diagnosis is one run of `kith doctor` or `kith policy check`. The checks run in the server, so that they use its current

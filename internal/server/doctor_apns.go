@@ -7,8 +7,8 @@ import (
 
 	"github.com/sideshow/apns2"
 
-	"kith/internal/doctor"
-	"kith/internal/service/push"
+	"kith.example/internal/doctor"
+	"kith.example/internal/service/push"
 )
 
 // apnsFixes holds the advice for Apple's reasons.

@@ -3,8 +3,8 @@ package server
 import (
 	"strings"
 
-	"kith/internal/doctor"
-	"kith/internal/monitor"
+	"kith.example/internal/doctor"
+	"kith.example/internal/monitor"
 )
 
 // checkSets fails for each replica set that has lost its majority.

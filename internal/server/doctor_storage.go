@@ -3,11 +3,11 @@ package server
 import (
 	"github.com/dustin/go-humanize"
 
-	"kith/internal/backup"
-	"kith/internal/datadir"
-	"kith/internal/doctor"
-	"kith/internal/monitor"
-	"kith/storage/objects"
+	"kith.example/internal/backup"
+	"kith.example/internal/datadir"
+	"kith.example/internal/doctor"
+	"kith.example/internal/monitor"
+	"kith.example/storage/objects"
 )
 
 // StoreID identifies the store. Its backups, its restored copies and all nodes of a cluster have the same ID.

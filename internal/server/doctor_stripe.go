@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/money"
-	"kith/internal/doctor"
-	"kith/internal/payment"
+	"kith.example/actors/conversation"
+	"kith.example/actors/money"
+	"kith.example/internal/doctor"
+	"kith.example/internal/payment"
 )
 
 // sampleAdBudget is in minor units. It exceeds Stripe's minimum in every currency.

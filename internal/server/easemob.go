@@ -1,10 +1,10 @@
 package server
 
 import (
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/service/easemob"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/service/easemob"
 )
 
 func (n *Node) mountEasemob(h *httpapi.Server) error {

@@ -14,10 +14,10 @@ import (
 	"syscall"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/legal"
-	"kith/storage/keyring"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/legal"
+	"kith.example/storage/keyring"
 )
 
 const (

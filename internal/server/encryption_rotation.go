@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/datadir"
-	"kith/storage/keyring"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyring"
 )
 
 // rotationRetry is the delay before a failed rotation is retried. An attempt can rewrite most of the store.

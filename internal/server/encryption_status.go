@@ -7,10 +7,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/gateway/httpapi"
-	"kith/internal/legal"
-	"kith/internal/monitor"
-	"kith/storage/keyring"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/legal"
+	"kith.example/internal/monitor"
+	"kith.example/storage/keyring"
 )
 
 var protectionSummaries = map[legal.Protection]string{

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/export"
-	"kith/internal/service/files"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/export"
+	"kith.example/internal/service/files"
 )
 
 // Exporter implements exports.Exporter.

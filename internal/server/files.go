@@ -15,18 +15,18 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	feature "kith/actors/feature/messaging/files"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/service/files"
-	"kith/storage/objects"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/service/files"
+	"kith.example/storage/objects"
 )
 
 func (n *Node) fileService() service {

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/cluster"
-	feature "kith/actors/feature/messaging/files"
-	"kith/internal/monitor"
-	"kith/storage/objects"
+	"kith.example/actors/cluster"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/internal/monitor"
+	"kith.example/storage/objects"
 )
 
 const (

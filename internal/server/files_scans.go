@@ -3,10 +3,10 @@ package server
 import (
 	"slices"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	feature "kith/actors/feature/messaging/files"
-	"kith/internal/service/files"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/internal/service/files"
 )
 
 // All replica sets share one bucket, and any node can hold any user's unfinished upload. Code that looks for

@@ -5,11 +5,11 @@ import (
 	"cmp"
 	"encoding/json"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/auth"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/auth"
 )
 
 // exportedTenant is what a node tells its gateways about a tenant: enough to verify tokens and apply limits.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"kith/gateway/httpapi"
-	"kith/internal/service/gifs"
-	"kith/storage/keyfile"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/gifs"
+	"kith.example/storage/keyfile"
 )
 
 func (n *Node) gifService() service {

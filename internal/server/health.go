@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/gateway/socket"
-	"kith/internal/monitor"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/socket"
+	"kith.example/internal/monitor"
 )
 
 // FilesCheck is the name of the readiness check that warns about file storage failures.

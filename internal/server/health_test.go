@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/monitor"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/internal/monitor"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 func TestReadiness_WaitsForClientListener(t *testing.T) {

@@ -3,11 +3,11 @@ package server
 import (
 	"io"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/service/holds"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/holds"
 )
 
 func (n *Node) holdService() service {

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/datadir"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/datadir"
+	"kith.example/internal/workgroup"
 )
 
 // After datadir.MarkIncompleteRestore, a node first stores a session cutoff, then starts a service message to each

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/moderation/audit"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/internal/datadir"
-	"kith/internal/intrusion"
-	"kith/internal/monitor"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/moderation/audit"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/internal/datadir"
+	"kith.example/internal/intrusion"
+	"kith.example/internal/monitor"
 )
 
 const (

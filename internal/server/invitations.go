@@ -5,13 +5,13 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/actors/trust"
-	"kith/actors/user"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
+	"kith.example/gateway/httpapi"
 )
 
 // firstAdminTimeout limits how long a starting node waits for the links of first admins, in case its cluster has no leader.

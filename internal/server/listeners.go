@@ -15,18 +15,18 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/gateway/activity"
-	"kith/gateway/auth"
-	"kith/gateway/certs"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/gateway/session"
-	"kith/gateway/socket"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/monitor"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/gateway/activity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/certs"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/session"
+	"kith.example/gateway/socket"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/monitor"
 )
 
 func (n *Node) certificateService() service {

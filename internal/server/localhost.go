@@ -7,8 +7,8 @@ import (
 	"slices"
 	"syscall"
 
-	"kith/actors/tenancy"
-	"kith/gateway/socket"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/socket"
 )
 
 // reserveLocalhost binds the HTTP port on [::1] so that other local users cannot take it. Browsers try

@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"os"
 
-	"kith/internal/config"
-	"kith/internal/monitor"
+	"kith.example/internal/config"
+	"kith.example/internal/monitor"
 )
 
 // logLevel is the process-wide minimum log level. A reload can change it.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/internal/config"
+	"kith.example/internal/config"
 )
 
 // Unless GOGC is set, it follows the load, so that a busy server saves CPU time and a quiet one saves memory.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/service/metering"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/metering"
 )
 
 // defaultUsageDays is the period of a usage request that names none.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/config"
+	"kith.example/internal/config"
 )
 
 // A process that runs out of descriptors loses every connection, so the sum of

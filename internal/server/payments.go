@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/billing/payments"
-	"kith/actors/host"
-	"kith/gateway/httpapi"
-	"kith/internal/service/payments"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/billing/payments"
+	"kith.example/actors/host"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/payments"
 )
 
 func (n *Node) paymentService() service {

@@ -3,7 +3,7 @@ package server
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 var (

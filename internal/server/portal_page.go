@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"net/http"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // mountPortalPage serves the developer portal. It is the web client's page, whose script checks the path.

@@ -1,9 +1,9 @@
 package server
 
 import (
-	"kith/actors/host"
-	"kith/gateway/httpapi"
-	"kith/internal/service/premium"
+	"kith.example/actors/host"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/premium"
 )
 
 func (n *Node) premiumService() service {

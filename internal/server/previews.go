@@ -1,8 +1,8 @@
 package server
 
 import (
-	"kith/gateway/httpapi"
-	"kith/internal/service/previews"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/previews"
 )
 
 func (n *Node) previewService() service {

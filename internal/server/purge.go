@@ -11,11 +11,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/host"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyfile"
+	"kith.example/actors/host"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyfile"
 )
 
 const (

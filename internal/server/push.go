@@ -4,13 +4,13 @@ import (
 	"context"
 	"runtime"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/service/mailbox"
-	"kith/internal/service/push"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/mailbox"
+	"kith.example/internal/service/push"
 )
 
 func (n *Node) pushService() service {

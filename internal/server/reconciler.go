@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/billing/refunds"
-	"kith/actors/tenancy"
-	"kith/internal/payment"
-	"kith/internal/service/reconciler"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/billing/refunds"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/payment"
+	"kith.example/internal/service/reconciler"
 )
 
 func (n *Node) reconcilerService() service {

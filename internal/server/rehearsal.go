@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/datadir"
-	"kith/internal/service/files"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/datadir"
+	"kith.example/internal/service/files"
+	"kith.example/storage/objects"
 )
 
 // A restored copy has the production server's timers, push tokens and object names. Without isolation, it

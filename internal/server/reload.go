@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"kith/actors/tenancy"
-	"kith/gateway/auth"
-	"kith/internal/config"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/auth"
+	"kith.example/internal/config"
 )
 
 // reloadSignals receives SIGHUP, which makes the node reload its configuration and the files it

@@ -18,8 +18,8 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/gateway/client"
-	"kith/internal/config"
+	"kith.example/gateway/client"
+	"kith.example/internal/config"
 )
 
 // logBuffer is a log that a test can read while it is being written.

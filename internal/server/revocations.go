@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/internal/datadir"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/internal/datadir"
 )
 
 // repeatRevocations repeats the sign-outs, bans and deletions that kith restore has found after the restored state, and waits

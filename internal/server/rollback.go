@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/host"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/internal/workgroup"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster"
+	"kith.example/actors/host"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/workgroup"
+	"kith.example/storage/keyfile"
 )
 
 // A replica set that was restored or recovered may have users who were erased since. Their data spans all sets, so

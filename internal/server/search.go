@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"kith/actors/host"
-	"kith/gateway/httpapi"
-	"kith/internal/datadir"
-	"kith/storage"
+	"kith.example/actors/host"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
 )
 
 // Search implements httpapi.Admin.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 const (

@@ -7,14 +7,14 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/host"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/service/calendars"
-	"kith/internal/service/exports"
-	"kith/internal/service/imports"
-	"kith/internal/service/livefixes"
+	"kith.example/actors/host"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/service/calendars"
+	"kith.example/internal/service/exports"
+	"kith.example/internal/service/imports"
+	"kith.example/internal/service/livefixes"
 )
 
 // A service is a part of a node that has a lifecycle. All fields are optional.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"kith/actors/host"
-	"kith/actors/tenancy"
-	"kith/internal/service/signin"
+	"kith.example/actors/host"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/service/signin"
 )
 
 // openSignIn creates the sign-in service.

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/actors/user"
-	"kith/gateway/httpapi"
-	"kith/internal/service/publicpages"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/actors/user"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/publicpages"
 )
 
 func (n *Node) mountPublicPages(h *httpapi.Server) error {

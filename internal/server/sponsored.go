@@ -4,9 +4,9 @@ import (
 	"context"
 	"net/netip"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/internal/service/sponsored"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/sponsored"
 )
 
 func (n *Node) sponsoredService() service {

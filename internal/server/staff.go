@@ -3,9 +3,9 @@ package server
 import (
 	"strings"
 
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/gateway/httpapi"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/gateway/httpapi"
 )
 
 // staffHandlers returns the endpoints of `kith staff`, keyed by path under /admin/.

@@ -3,10 +3,10 @@ package server
 import (
 	"encoding/json"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/gateway/httpapi"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/wire"
 )
 
 // Tail implements httpapi.Admin.

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/auth"
-	"kith/internal/config"
-	"kith/internal/service/signin"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/auth"
+	"kith.example/internal/config"
+	"kith.example/internal/service/signin"
 )
 
 // tenantSettings is the type of tenancy.Tenant.Settings. It holds the settings that are in effect, which

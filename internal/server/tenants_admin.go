@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/platform/tenants"
-	"kith/actors/pb"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/platform/tenants"
+	"kith.example/actors/pb"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
 )
 
 // maxRegistryAttempts limits the retries of a command that drew a used number or raced with another change.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/datadir"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/datadir"
 )
 
 // The host deletes a deleted tenant's rows and index entries. This file does the rest on each node: the

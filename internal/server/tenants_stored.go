@@ -14,10 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/platform/tenants"
-	"kith/actors/pb"
-	"kith/internal/config"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/platform/tenants"
+	"kith.example/actors/pb"
+	"kith.example/internal/config"
 )
 
 // registryState tracks how much of entity.TenantRegistry is in force on this node.

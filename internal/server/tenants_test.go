@@ -18,14 +18,14 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/config"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/config"
+	"kith.example/internal/outbound"
 )
 
 const mainTenant = "[tenants.main]\nprofile = \"bench\"\n"

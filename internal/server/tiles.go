@@ -1,9 +1,9 @@
 package server
 
 import (
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/internal/service/tiles"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/tiles"
 )
 
 func (n *Node) tileService() service {

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage/keyring"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage/keyring"
 )
 
 // The pause between attempts to unlock the keyring doubles from minUnlockPause to maxUnlockPause. A token file

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/config"
-	"kith/internal/datadir"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
 )
 
 // recordTenants writes the store's tenant names to the data directory. It runs once, before the node

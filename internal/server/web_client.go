@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"os"
 
-	"kith/actors/conversation"
-	"kith/actors/policy"
-	"kith/gateway/httpapi"
-	"kith/web"
+	"kith.example/actors/conversation"
+	"kith.example/actors/policy"
+	"kith.example/gateway/httpapi"
+	"kith.example/web"
 )
 
 // featuresPath lists the optional features of the tenant in the query, so that the web client can omit the others.

@@ -3,10 +3,10 @@ package server
 import (
 	"context"
 
-	"kith/actors/host"
-	"kith/actors/tenancy"
-	"kith/internal/outbound"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/host"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/outbound"
+	"kith.example/internal/service/webhooks"
 )
 
 func (n *Node) webhookService() service {

@@ -1,4 +1,4 @@
-module kith/internal/tools
+module kith.example/internal/tools
 
 go 1.27.0
 

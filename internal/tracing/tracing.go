@@ -22,8 +22,8 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"kith/actors/entity"
-	"kith/actors/host"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
 )
 
 // Config is the [tracing] section of the configuration.

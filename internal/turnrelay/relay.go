@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 const realm = "kith"

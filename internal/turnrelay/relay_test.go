@@ -17,8 +17,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"go.uber.org/goleak"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
 )
 
 const timeout = time.Minute

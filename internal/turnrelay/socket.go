@@ -11,7 +11,7 @@ import (
 
 	"github.com/pion/turn/v5"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/limiter"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"kith/internal/workgroup"
+	"kith.example/internal/workgroup"
 )
 
 func TestGroup_LogsPanicWithoutValue(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 	"github.com/alecthomas/kong"
 	"golang.org/x/sync/errgroup"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 const (

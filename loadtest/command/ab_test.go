@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
 )
 
 // fakeGenerator passes the barrier, and then copies its server, which is a result file, to the value of --json.

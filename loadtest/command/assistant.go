@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"time"
 
-	"kith/internal/llm/fake"
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/internal/llm/fake"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // LoadAssistantCmd measures streaming assistant answers.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm/fake"
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/internal/llm/fake"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 func runAssistantLoad(t *testing.T, model *fake.Server) (*loadtest.Report, error) {

@@ -3,8 +3,8 @@ package command
 import (
 	"fmt"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // LoadBotsCmd measures the delivery of updates to bots.

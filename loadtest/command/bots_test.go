@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // The workload itself verifies that every update arrives once and in order.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // The workload itself verifies that every user receives packets, and only from their peer.

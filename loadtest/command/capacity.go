@@ -8,10 +8,10 @@ import (
 	"io"
 	"strings"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/slo"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/slo"
 )
 
 // LoadCapacityCmd finds the highest message rate that meets an SLO.

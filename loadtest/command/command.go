@@ -8,8 +8,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/internal/cli"
-	"kith/loadtest/exit"
+	"kith.example/internal/cli"
+	"kith.example/loadtest/exit"
 )
 
 // commandLine nests the commands under "load", so that help and shell completion show them as users type them.

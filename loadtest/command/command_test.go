@@ -7,8 +7,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/internal/server/servertest"
-	"kith/loadtest/exit"
+	"kith.example/internal/server/servertest"
+	"kith.example/loadtest/exit"
 )
 
 func TestHelp_EveryCommandHasExample(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 // LoadCompareCmd delegates to kith-compare (bench/peers), which implements the comparison and its flags.

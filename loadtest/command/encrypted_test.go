@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
 )
 
 func TestLoadDirect_EncryptedAcknowledgesDelivery(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 func (s *testServer) loadTarget(t *testing.T) *loadtest.Server {

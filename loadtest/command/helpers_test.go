@@ -6,9 +6,9 @@ import (
 	"errors"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/internal/service/files"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/files"
 )
 
 // testServer adds this package's helpers to a server.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"fmt"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // LoadImportCmd measures `kith import`.

@@ -11,16 +11,16 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/wire"
-	"kith/internal/cli"
-	"kith/internal/config"
-	"kith/internal/server"
-	"kith/loadtest"
-	"kith/loadtest/echo"
-	"kith/loadtest/exit"
-	"kith/loadtest/features"
-	"kith/loadtest/inprocess"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/internal/cli"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
+	"kith.example/loadtest"
+	"kith.example/loadtest/echo"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/features"
+	"kith.example/loadtest/inprocess"
+	"kith.example/loadtest/simclient"
 )
 
 // LoadCmd groups the load test commands.

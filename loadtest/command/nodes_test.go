@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/loadtest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/loadtest"
 )
 
 func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // LoadPhonesCmd measures everyday use on phones.

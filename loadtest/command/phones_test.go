@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	kith "kith.example"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 // TestMain runs a server if the first argument is "serve", so that tests can spawn this binary.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // LoadConnectCmd measures connection setup and recovery.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
 )
 
 // runShortLoad briefly runs a built-in scenario, and returns a function that looks up a metric by name.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // LoadPushCmd measures push notifications.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // The workload itself verifies that each recipient gets one push notification per message.

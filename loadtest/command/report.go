@@ -9,10 +9,10 @@ import (
 	"os/signal"
 	"syscall"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/slo"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/slo"
 )
 
 // reportFlags set the SLO and the output files. Every load test embeds them.

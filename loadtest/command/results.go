@@ -12,9 +12,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/htmlreport"
-	"kith/loadtest/result"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/htmlreport"
+	"kith.example/loadtest/result"
 )
 
 // outputFlags name the CSV and HTML files to write a result to.

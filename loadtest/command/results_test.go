@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 // runLoadCommand runs a command line, and returns its exit code.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/scenarios"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/scenarios"
 )
 
 // scenarioArgs select a scenario and override its flags.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
-	"kith/loadtest/scenarios"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/scenarios"
 )
 
 // planOf returns a scenario's plan without running it.

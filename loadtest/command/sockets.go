@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/wire"
-	"kith/internal/config"
-	"kith/internal/server"
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/simclient"
 )
 
 // processFlags are shared by the load tests that can be split across processes.

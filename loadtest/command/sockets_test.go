@@ -3,7 +3,7 @@ package command
 import (
 	"testing"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 func TestLoadSockets_LimitsUsersPerNode(t *testing.T) {

@@ -3,8 +3,8 @@ package command
 import (
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/features"
+	"kith.example/loadtest"
+	"kith.example/loadtest/features"
 )
 
 // LoadTenantsCmd measures how much a tenant that exceeds its quota slows down another.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"kith/internal/config"
-	"kith/loadtest"
-	"kith/loadtest/inprocess"
-	"kith/loadtest/oracle"
+	"kith.example/internal/config"
+	"kith.example/loadtest"
+	"kith.example/loadtest/inprocess"
+	"kith.example/loadtest/oracle"
 )
 
 // The size of the baseline server in `kith load virtual`.

@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 const (

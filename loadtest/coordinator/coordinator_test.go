@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 // TestMain runs a worker if the arguments are "worker" and a clock offset.

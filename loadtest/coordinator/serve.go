@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 // Serve runs the worker side of the protocol. It handles requests one at a time until EOF, which also

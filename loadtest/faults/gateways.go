@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"slices"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
-	"kith/loadtest"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
+	"kith.example/loadtest"
 )
 
 // gatewayFaults are added to the faults if the testbed has gateways.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"kith/actors/pb"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/loadtest"
 )
 
 const (

@@ -33,9 +33,9 @@ import (
 	"syscall"
 	"time"
 
-	"kith/gateway/wire"
-	"kith/loadtest"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest"
+	"kith.example/loadtest/simclient"
 )
 
 var (

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/workgroup"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/workgroup"
 )
 
 const (

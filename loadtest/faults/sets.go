@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/loadtest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/loadtest"
 )
 
 // setFaults are added to the faults if the testbed has several replica sets.

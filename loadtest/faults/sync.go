@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A syncer checks that Dialogs.Sync misses nothing, for a user with groups in all replica sets.

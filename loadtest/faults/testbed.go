@@ -15,10 +15,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/loadtest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/loadtest"
 )
 
 const (

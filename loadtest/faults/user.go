@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 )
 
 // firstText is the text of each group's first message.

@@ -14,11 +14,11 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/llm/fake"
-	"kith/loadtest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/llm/fake"
+	"kith.example/loadtest"
 )
 
 const (

@@ -1,8 +1,8 @@
 package features
 
 import (
-	"kith/loadtest"
-	"kith/loadtest/result"
+	"kith.example/loadtest"
+	"kith.example/loadtest/result"
 )
 
 // An AssistantReport holds the results of the assistant workload.

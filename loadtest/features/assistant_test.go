@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestAnswerStream_DetectsInconsistentChunks(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"kith/actors/entity"
-	"kith/loadtest"
+	"kith.example/actors/entity"
+	"kith.example/loadtest"
 )
 
 // A loadBot is a bot that polls for updates and verifies their order.

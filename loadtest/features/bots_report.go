@@ -1,6 +1,6 @@
 package features
 
-import "kith/loadtest/result"
+import "kith.example/loadtest/result"
 
 // A BotsReport holds the results of the bots workload.
 type BotsReport struct {

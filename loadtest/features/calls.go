@@ -11,9 +11,9 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/pb"
-	"kith/loadtest"
-	"kith/loadtest/result"
+	"kith.example/actors/pb"
+	"kith.example/loadtest"
+	"kith.example/loadtest/result"
 )
 
 const (

@@ -11,10 +11,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/turnclient"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/turnclient"
+	"kith.example/loadtest"
 )
 
 const (

@@ -1,6 +1,6 @@
 package features
 
-import "kith/loadtest/result"
+import "kith.example/loadtest/result"
 
 // maxCallSlowdown is the goal for the p99 latency of messages with calls, as a multiple of the baseline.
 const maxCallSlowdown = 2

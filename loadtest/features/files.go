@@ -13,10 +13,10 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest"
-	"kith/loadtest/exit"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
 )
 
 const (

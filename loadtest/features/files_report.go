@@ -1,8 +1,8 @@
 package features
 
 import (
-	"kith/loadtest"
-	"kith/loadtest/result"
+	"kith.example/loadtest"
+	"kith.example/loadtest/result"
 )
 
 // A FilesReport holds the results of the files workload. Server usage includes the text messages. Values

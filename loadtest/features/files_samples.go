@@ -10,7 +10,7 @@ import (
 	"io"
 	"math/rand/v2"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // Limits of the image width in pixels. The maximum gives 48 megapixels, like a high-end phone camera.

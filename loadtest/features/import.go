@@ -16,12 +16,12 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/pb"
-	"kith/internal/chatexport"
-	"kith/internal/config"
-	"kith/internal/importer"
-	"kith/loadtest"
-	"kith/loadtest/result"
+	"kith.example/actors/pb"
+	"kith.example/internal/chatexport"
+	"kith.example/internal/config"
+	"kith.example/internal/importer"
+	"kith.example/loadtest"
+	"kith.example/loadtest/result"
 )
 
 // ImportObjective is the default SLO of the import workload.

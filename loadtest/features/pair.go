@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest"
 )
 
 var messageSent = numberOf(&pb.MessageSent{})

@@ -14,10 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/loadtest"
-	"kith/loadtest/result"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/loadtest"
+	"kith.example/loadtest/result"
 )
 
 const (

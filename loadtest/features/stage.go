@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // runStage runs do for 0 through count-1, at most parallel at a time, starting one call every pause.

@@ -12,11 +12,11 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
-	"kith/loadtest"
-	"kith/loadtest/result"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest"
+	"kith.example/loadtest/result"
+	"kith.example/loadtest/simclient"
 )
 
 const (

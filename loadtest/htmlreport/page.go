@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 //go:embed page.html page.css

@@ -10,7 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // run returns a result with text in its string fields.

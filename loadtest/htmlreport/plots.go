@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode"
 
-	"kith/loadtest/plot"
-	"kith/loadtest/result"
+	"kith.example/loadtest/plot"
+	"kith.example/loadtest/result"
 )
 
 // chart is a plot embedded in the page.

@@ -14,9 +14,9 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/geo"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/geo"
+	"kith.example/loadtest"
 )
 
 const (

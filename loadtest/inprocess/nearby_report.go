@@ -1,6 +1,6 @@
 package inprocess
 
-import "kith/loadtest/result"
+import "kith.example/loadtest/result"
 
 // The goals are ratios within one run, which are more stable on a shared machine than absolute times.
 const (

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/geo"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/geo"
+	"kith.example/loadtest"
 )
 
 func TestNearby_MeasuresListsAndMoves(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/internal/demo/irc"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/internal/demo/irc"
+	"kith.example/loadtest"
 )
 
 const (

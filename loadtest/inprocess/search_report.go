@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // CPU targets for search.

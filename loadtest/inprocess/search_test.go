@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // The workload itself verifies that search finds an old message, omits a revoked one, and returns all matches across

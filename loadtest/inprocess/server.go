@@ -16,14 +16,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/host"
-	"kith/actors/policy"
-	"kith/gateway/session"
-	"kith/loadtest"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/host"
+	"kith.example/actors/policy"
+	"kith.example/gateway/session"
+	"kith.example/loadtest"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 const (

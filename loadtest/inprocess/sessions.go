@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/gateway/session"
-	"kith/gateway/wire"
-	"kith/loadtest"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest"
 )
 
 // fakeTransport replaces a server's sockets. Sessions are real, but their output is only counted,

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/loadtest"
+	"kith.example/actors/pb"
+	"kith.example/loadtest"
 )
 
 const (

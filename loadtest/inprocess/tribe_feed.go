@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

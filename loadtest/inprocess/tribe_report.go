@@ -1,6 +1,6 @@
 package inprocess
 
-import "kith/loadtest/result"
+import "kith.example/loadtest/result"
 
 // A TribeReport holds the results of the tribe workload. CPU times are in µs and cover the whole process.
 type TribeReport struct {

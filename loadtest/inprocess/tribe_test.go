@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // The workload itself verifies that each reader gets at most one frame per second, and that users are unsubscribed from

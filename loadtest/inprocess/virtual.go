@@ -10,13 +10,13 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/session"
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/inprocess/virtual"
-	"kith/loadtest/result"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/session"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/inprocess/virtual"
+	"kith.example/loadtest/result"
 )
 
 // A VirtualPlan configures the virtual workload, which compares CPU per message on a small baseline server

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 const (

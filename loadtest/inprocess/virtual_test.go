@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/gateway/session"
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/inprocess/virtual"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/gateway/session"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/inprocess/virtual"
 )
 
 func TestVirtual_ComparesLargeServersWithSmall(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // ticks is USER_HZ, the number of /proc time units per second. It is 100 on all platforms.

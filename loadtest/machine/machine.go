@@ -16,8 +16,8 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"kith/internal/config"
-	"kith/loadtest/result"
+	"kith.example/internal/config"
+	"kith.example/loadtest/result"
 )
 
 // Describe returns the machine's specifications and this process's resource limits, which a spawned server

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // An Axis is a value range with labeled ticks.

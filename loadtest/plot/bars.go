@@ -3,7 +3,7 @@ package plot
 import (
 	"math"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // Bars is a horizontal bar chart with one group per metric. Each group has its own zero-based scale.

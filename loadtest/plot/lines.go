@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 // Lines is a line chart whose series share one unit.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest/result"
+	"kith.example/loadtest/result"
 )
 
 func TestSVG_IsWellFormedForAnyValues(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"unicode"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 // maxFileBytes limits the size of a result file. A 24-hour run produces about 25 MiB.

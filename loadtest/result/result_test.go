@@ -12,7 +12,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 // times returns a histogram with one sample for each millisecond in [from, to].

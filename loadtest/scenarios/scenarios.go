@@ -16,7 +16,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"kith/loadtest/exit"
+	"kith.example/loadtest/exit"
 )
 
 //go:embed *.toml

@@ -9,7 +9,7 @@ package simclient
 import (
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Codec encodes and decodes one protocol.

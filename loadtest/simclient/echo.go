@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/loadtest/echo"
+	"kith.example/actors/entity"
+	"kith.example/loadtest/echo"
 )
 
 // Echo is the codec of the echo server.

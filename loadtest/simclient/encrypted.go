@@ -8,8 +8,8 @@ import (
 	mathrand "math/rand/v2"
 	"sync"
 
-	"kith/actors/pb"
-	"kith/loadtest/oracle"
+	"kith.example/actors/pb"
+	"kith.example/loadtest/oracle"
 )
 
 // This file simulates end-to-end encrypted conversations. The server cannot tell ciphertext from random

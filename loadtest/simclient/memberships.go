@@ -6,7 +6,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // This file supports users who have several conversations on one connection, call other methods, and go

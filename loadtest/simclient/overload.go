@@ -1,6 +1,6 @@
 package simclient
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // dropRejected gives up a call or a message that an overloaded server did not run, and reports whether the
 // test may continue. The oracle reports a violation if such a message is delivered.

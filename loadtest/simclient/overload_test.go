@@ -3,9 +3,9 @@ package simclient
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
-	"kith/loadtest/oracle"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/oracle"
 )
 
 func TestRefused_WithdrawsMessageOnlyIfExpected(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/centrifugal/protocol"
 
-	"kith/actors/entity"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/gateway/wire"
 )
 
 // This file implements reconnection: tracking positions for recovery and resending unacknowledged

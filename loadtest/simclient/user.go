@@ -8,7 +8,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"kith/loadtest/oracle"
+	"kith.example/loadtest/oracle"
 )
 
 // Times holds ack and delivery latencies in microseconds. They are measured from just before the write or,

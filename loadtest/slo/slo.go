@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 // An Objective is a list of thresholds that must all be met. The zero value always passes.

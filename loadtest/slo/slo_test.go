@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest/exit"
-	"kith/loadtest/result"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/result"
 )
 
 func TestObjective_UsesUnitsOfFigures(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 	"kith.example/sdk/go/api"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
 )
 
 // These tests compare the server with package api, which is compiled from the .proto files here.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // ErrOverwrite is returned by the operations that could write an offset twice.

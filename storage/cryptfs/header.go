@@ -12,7 +12,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"kith/storage/keyring"
+	"kith.example/storage/keyring"
 )
 
 // HeaderBytes is the size of a file's header.

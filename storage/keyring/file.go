@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // FileName and CopyName are the names of a keyring's two copies. Either is sufficient.

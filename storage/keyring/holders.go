@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // A Holder protects one share of the root key with a key of its own. Its errors never contain a secret.

@@ -10,7 +10,7 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"strings"
 
-	"kith/storage/keyfile"
+	"kith.example/storage/keyfile"
 )
 
 // A transitHolder uses the transit secrets engine of Vault or OpenBao. See

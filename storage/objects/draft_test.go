@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 // editDraft opens a Draft that must start with want, writes p, and returns the bytes on the disk.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 const segment, storedSegment = 64 << 10, 64<<10 + 32

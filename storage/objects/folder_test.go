@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 func TestMirror_ReplacesObjectsAcrossDisks(t *testing.T) {

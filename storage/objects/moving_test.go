@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 // interceptedStore lets a test act in the middle of a move.

@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 func must(t testing.TB, err error) {

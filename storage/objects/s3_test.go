@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 func newBucket(t testing.TB, c objects.S3Config) objects.Store {

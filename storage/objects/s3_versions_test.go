@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 func TestBucket_DeletesAllVersions(t *testing.T) {

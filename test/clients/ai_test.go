@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm/fake"
 )
 
 // withAssistant starts a server whose assistant uses the fake model. env holds the environment variables for a client

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/payment/fake"
+	"kith.example/internal/payment/fake"
 )
 
 // startBotServer starts a server with the fake payment provider.

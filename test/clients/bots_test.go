@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"kith/internal/payment/fake"
+	"kith.example/internal/payment/fake"
 )
 
 // Each library implements the same bot. The scenarios in this file act as its users, through the native API.

@@ -20,7 +20,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/certs"
+	"kith.example/gateway/certs"
 )
 
 // newTLSServer prepares a server with TLS. It is not started yet.

@@ -1,4 +1,4 @@
-module kith/test/clients
+module kith.example/test/clients
 
 go 1.27.0
 
@@ -9,7 +9,7 @@ require (
 	github.com/letsencrypt/pebble/v2 v2.10.3
 	github.com/miekg/dns v1.1.76
 	google.golang.org/protobuf v1.36.12
-	kith v0.0.0
+	kith.example v0.0.0
 )
 
 require (
@@ -65,6 +65,6 @@ require (
 	golang.org/x/text v0.45.0 // indirect
 )
 
-replace kith => ../..
+replace kith.example => ../..
 
 replace kith.example/sdk/go => ../../sdk/go

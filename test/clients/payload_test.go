@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // An object is a message of kith.v1 in requests, replies and events, independent of its

@@ -8,7 +8,7 @@ import (
 
 	"github.com/centrifugal/centrifuge-go"
 
-	"kith/internal/datadir/datadirtest"
+	"kith.example/internal/datadir/datadirtest"
 )
 
 // roomSubscription is a device's subscription to a room.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // nasty contains everything that could break a protocol that uses newlines as

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/datadir/datadirtest"
+	"kith.example/internal/datadir/datadirtest"
 )
 
 type claims map[string]any

@@ -15,7 +15,7 @@ import (
 	"os"
 	"time"
 
-	"kith/internal/e2ee"
+	"kith.example/internal/e2ee"
 )
 
 const syncEvery = 200 * time.Millisecond

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/pb"
-	"kith/internal/e2ee"
+	"kith.example/actors/pb"
+	"kith.example/internal/e2ee"
 )
 
 // run runs the operations on a device, and passes the others to runInChat.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/service/easemob"
+	"kith.example/internal/service/easemob"
 )
 
 // budgetExemptions lists the endpoints, other than GET, that an app over its budget can call. They store nothing, or

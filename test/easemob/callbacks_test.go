@@ -13,9 +13,9 @@ import (
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // These tests follow callback.html and callback_configurations.html.

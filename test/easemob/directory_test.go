@@ -9,9 +9,9 @@ import (
 	"sync"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/service/easemob"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob"
 )
 
 // The test calls the host directly, because rate limits and password hashing would keep the calls from racing.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // An app is a stored tenant with the easemob profile.

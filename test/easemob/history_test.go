@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 func (a *app) historyLink(hour time.Time) reply {

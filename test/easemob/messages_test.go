@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/server/servertest"
 )
 
 // send sends a message to one recipient, and returns its msg_id. fields is the rest of the request.

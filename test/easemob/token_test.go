@@ -4,7 +4,7 @@ import (
 	"encoding/base64"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // relationship is a connection that one user starts with another, such as a chat or a friendship.

@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/sim"
 )
 
 func TestAllFeatures_CallsSurviveForwardingToAnotherNode(t *testing.T) {

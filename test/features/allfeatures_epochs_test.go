@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 )
 
 // notMessageSeqs lists the fields whose names suggest a message's seq, and why they need no if_lost option.

@@ -8,10 +8,10 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/sim"
 )
 
 func TestAllFeatures_MatchTheirDeclarations(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/moderation/audit"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/moderation/audit"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // auditFixture calls the audit log of tenant 1 as the server.

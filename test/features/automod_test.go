@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
 )
 
 var ircLogs = flag.String("irc", "", "a directory with logs of #ubuntu from the irc-disentanglement corpus, for TestAutomod_IRCLogs")

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func (p *pushFixture) missed(who string, conversation uint64, request string, args ...any) (resp *pb.MissedResponse, said []string) {

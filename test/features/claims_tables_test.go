@@ -15,11 +15,11 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
 )
 
 // scriptDirective matches the first line and the input of a script's directive.

@@ -8,11 +8,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
-	"kith/internal/claims/claimstest"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
+	"kith.example/internal/claims/claimstest"
 )
 
 var retentionDays = flag.Int("retention-days", 370, "how many days TestClaims_Retention simulates")

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func (d *tribeFixture) comments(reader entity.Caller, order pb.ListCommentsRequest_Order, cursor string) *pb.ListCommentsResponse {

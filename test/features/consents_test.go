@@ -3,11 +3,11 @@ package features_test
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A feature that imports data in several requests asks for the consent in each of them, and

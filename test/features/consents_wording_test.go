@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/policy"
+	"kith.example/actors/policy"
 )
 
 // purposesFile has a line for each version of each purpose. Its lines are permanent, so -rewrite does not update it.

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 func (s *server) wantErased(texts ...string) {

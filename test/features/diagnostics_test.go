@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/actors/feature/identity/diagnostics"
-	"kith/actors/pb"
+	"kith.example/actors/feature/identity/diagnostics"
+	"kith.example/actors/pb"
 )
 
 func TestDiagnostics_LimitsCardinality(t *testing.T) {

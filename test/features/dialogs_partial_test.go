@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/sim"
 )
 
 func storeOfChat(id uint64) int { return sim.StoreOf(entity.Conversation(1, id).Shard()) }

@@ -10,12 +10,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
+	"kith.example/actors/user"
 )
 
 // A partnerChat is a conversation with another member who can write to it.

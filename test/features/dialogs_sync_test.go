@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // createGroups creates groups that alice owns.

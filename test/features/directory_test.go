@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 func TestDirectory_PagesAreInCreationOrder(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/sim"
 )
 
 // TestDirects_BlockLooksLikeSilence makes the same calls on two servers, where bob has blocked either ann or another

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/geo/meeting"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/geo/meeting"
 )
 
 // maxEncounterDelay is the longest time until two users are notified of their encounter.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // secretChat returns ann, bob, and a function that delivers a message from bob with ann's pass.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // publishKeys gives a user an identity, and an address that equals their user ID.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // fakeApprover approves every ask that goes to an external service.

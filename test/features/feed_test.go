@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Many posts share a timestamp, one tribe is much busier than the others, and long runs of posts are hidden from the

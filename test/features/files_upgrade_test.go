@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/feature/messaging/files"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/feature/messaging/files"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // oldFiles writes rows in the stored format in which uploads do not count toward the tenant's quota: a user's

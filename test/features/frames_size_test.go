@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // A sync page always has at least one dialog, which contains the last message twice, each time with its quote. The page

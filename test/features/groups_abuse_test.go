@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func TestGroups_AddsByOneUserAreLimited(t *testing.T) {

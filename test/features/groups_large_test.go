@@ -13,12 +13,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/storage"
 )
 
 var members = flag.Int("members", 3000, "how many people the large group of a test has")

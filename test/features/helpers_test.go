@@ -15,10 +15,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
 )
 
 // featureDir contains one folder per area, and in it one per feature, with its scripts and its .seen file.

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
 )
 
 // An inlineFixture has a group of Ann and Bob, and two inline bots that Bob has allowed.

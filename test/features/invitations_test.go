@@ -3,9 +3,9 @@ package features_test
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
 )
 
 func TestInvitations_ErasureForgetsWhoInvitedWhom(t *testing.T) {

@@ -8,12 +8,12 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
 )
 
 // gamesFeature declares two content types. Clients can send "dice" with the value 6. Only the feature can send "prize",

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // These tests follow reports to their reviewers. The server key "moderator" stands for staff.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/geo"
+	"kith.example/actors/pb"
+	"kith.example/geo"
 )
 
 func recheckOf(page *pb.FindNearbyResponse) *pb.RecheckNearbyRequest {

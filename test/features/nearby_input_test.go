@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/geo"
 )
 
 func TestNearby_WorksAtGridIrregularities(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/geo"
+	"kith.example/actors/pb"
+	"kith.example/geo"
 )
 
 func (s *server) setInterests(user string, tags ...string) []string {

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/mutant"
-	"kith/actors/mutant/mutanttest"
-	"kith/actors/pb"
-	"kith/geo"
+	"kith.example/actors/mutant"
+	"kith.example/actors/mutant/mutanttest"
+	"kith.example/actors/pb"
+	"kith.example/geo"
 )
 
 var longAttack = flag.Bool("attack", false, "attack people nearby with more accounts, and in more worlds")

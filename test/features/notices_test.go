@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
-	"kith/actors/sim"
+	"kith.example/actors/pb"
+	"kith.example/actors/sim"
 )
 
 // These tests follow each notice from its cause to the push notification on bob's phone.

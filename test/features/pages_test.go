@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {

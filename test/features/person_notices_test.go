@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func (p *pushFixture) personNotices(user string) []*pb.PersonNotice {

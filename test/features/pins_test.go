@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestPins_LargestMessagesCanBeListed(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/geo"
 )
 
 func (s *server) putPlace(who string, id uint64, at geo.Point, until int64) {

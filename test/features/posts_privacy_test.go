@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func (d *tribeFixture) postFor(author entity.Caller, content *pb.Content, kind pb.Readers_Kind, chosen ...string) uint64 {

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/wire"
 )
 
 // A tribeFixture is a public tribe with one post, and the thread under it. The first person owns the tribe and has

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func TestPrivacy_BlockerCanStillRevokeAndProtect(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // untilNextBand is long enough for a user with a birthday tomorrow to reach the next age band.

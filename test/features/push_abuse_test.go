@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // These tests check that anonymous or mandatory notifications cannot be used to ring a user's phone all night.

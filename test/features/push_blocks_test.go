@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestPush_BlockAppliesInTribe(t *testing.T) {

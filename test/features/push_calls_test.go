@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const annCalls = "Ann Lee|Incoming voice call"

@@ -3,8 +3,8 @@ package features_test
 import (
 	"testing"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 func TestRegion_ExistingPushTokenNeedsConsent(t *testing.T) {

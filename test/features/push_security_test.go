@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const signInAlert = "|New sign-in to your account"

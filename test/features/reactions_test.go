@@ -3,8 +3,8 @@ package features_test
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func TestReactions_NeedEmojiAndNamesNeedVisibleText(t *testing.T) {

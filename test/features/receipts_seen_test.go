@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 // TestReceipts_SendMarksOnlyWhatWasSeen mixes senders who have seen everything, something and nothing, in runs that

@@ -6,11 +6,11 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
 )
 
 // dropOnRevokeFeature can delete messages anywhere in a log when a message is revoked. Timers do this only

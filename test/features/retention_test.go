@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // The host sweeps all entities of a tenant when RetentionHash changes. accounts/idle_policy.txt tests the sweep itself.

@@ -8,9 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 )
 
 // notRepeated lists the commands that sound like revocations, but that a restore does not repeat as such.

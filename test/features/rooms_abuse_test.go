@@ -3,7 +3,7 @@ package features_test
 import (
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestRooms_OwnersBlockKeepsUserOut(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func TestSanctions_PushReachesSuspendedUser(t *testing.T) {

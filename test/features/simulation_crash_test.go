@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/mutant"
-	"kith/actors/mutant/mutanttest"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/mutant"
+	"kith.example/actors/mutant/mutanttest"
+	"kith.example/actors/sim"
 )
 
 var (

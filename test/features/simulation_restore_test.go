@@ -12,14 +12,14 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/sim"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	kithserver "kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/sim"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	kithserver "kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
 )
 
 // storeSecret is not zero, as in a real store, so that a command that omits it derives wrong IDs.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/feature"
-	"kith/actors/policy"
-	"kith/actors/sim"
+	"kith.example/actors/feature"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
 )
 
 // month is the recovery window of the default policy, in days. It is longer than every other

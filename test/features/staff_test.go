@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/internal/legal"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/internal/legal"
 )
 
 func (s *server) tryGrant(id string, roles ...pb.StaffMember_Role) error {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The first message is delayed because queries to its author fail. Later messages become due in the meantime, but must

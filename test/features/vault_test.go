@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestVault_LimitsItems(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/sim"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/sim"
 )
 
 // These are the tables of actors/conversation and actors/user that the test damages.

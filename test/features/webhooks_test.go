@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
 )
 
 func TestWebhooks_GuideListsAllEvents(t *testing.T) {

@@ -14,11 +14,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 // A cloud is a server with the portal, and a fake payment provider that holds back webhooks until deliverEvents.

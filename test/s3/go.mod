@@ -1,6 +1,6 @@
 // The S3 server for tests (internal/tools/scripts/s3). It has a module of its own, so that Kith does not get its
 // dependencies.
-module kith/test/s3
+module kith.example/test/s3
 
 go 1.27.0
 

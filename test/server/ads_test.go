@@ -3,9 +3,9 @@ package server_test
 import (
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 func TestAds_ChargesOnceAndOnlyIfApproved(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm/fake"
 )
 
 func TestAITools_ReturnThoughtSignatures(t *testing.T) {

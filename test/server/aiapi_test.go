@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/llm/fake"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/server/servertest"
 )
 
 // aiFixture is a server with the assistant "sage". The user ann has consented to assistants.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/server/servertest"
 )
 
 const (

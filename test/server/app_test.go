@@ -7,7 +7,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/wire"
+	"kith.example/gateway/wire"
 )
 
 func TestApp_ConnectsWithDefaultSettings(t *testing.T) {

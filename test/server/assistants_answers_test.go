@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/server/servertest"
 )
 
 func TestAssistants_FillModelContext(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm/fake"
 )
 
 // moderationWebhook starts a moderation webhook and returns its settings. The webhook gives no verdict on a text for

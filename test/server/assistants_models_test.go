@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm/fake"
 )
 
 var answerWithReasoning = streamDeltas(modelDone,

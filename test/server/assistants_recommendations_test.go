@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/llm/fake"
+	"kith.example/internal/llm/fake"
 )
 
 func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {

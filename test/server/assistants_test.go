@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/policy"
-	"kith/internal/llm/fake"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/policy"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // An assistantFixture is a server with the assistant "ask", and ann's direct conversation with it.

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/cluster"
-	"kith/gateway/auth"
-	"kith/internal/datadir"
-	"kith/internal/datadir/datadirtest"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/auth"
+	"kith.example/internal/datadir"
+	"kith.example/internal/datadir/datadirtest"
+	"kith.example/storage/objects/objectstest"
 )
 
 // Each canary is one word without a suffix, so that the search index stores it unchanged.

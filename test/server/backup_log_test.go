@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/backup"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/internal/backup"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 // awaitSafe waits until continuous backup has everything that the server has acknowledged.

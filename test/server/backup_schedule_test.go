@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/internal/backup"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/host"
+	"kith.example/internal/backup"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 const dailyBackups = "backup.schedule=@every 24h"

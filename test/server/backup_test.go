@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
 )
 
 // epoch returns the epoch of a conversation's log.

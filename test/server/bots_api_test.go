@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // joinGroup has ann create an open group and add the bot. It returns the conversation ID.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // A moderatedChat is an open group or channel that ann owns, with bob and a bot as members. Eve is a stranger.

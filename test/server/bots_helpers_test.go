@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // A testBot calls the Bot API of one node.

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // An inlineChat is a direct chat of Ann and Bob, in which Ann uses an inline bot.

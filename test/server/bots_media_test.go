@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/internal/service/botapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/botapi"
 )
 
 // mediaChat is Ann's private chat with a bot.

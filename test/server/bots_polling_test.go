@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // beginPoll starts a long poll. The returned function waits for its status and body.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
+	"kith.example/internal/cli"
 )
 
 func TestBotProfile_ChangesOneFieldAtATime(t *testing.T) {

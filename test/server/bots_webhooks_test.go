@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/internal/service/botapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/botapi"
 )
 
 // A botEndpoint is a webhook that holds each request until the test answers it.

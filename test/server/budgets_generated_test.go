@@ -9,11 +9,11 @@ import (
 	"sync"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/internal/service/botapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/botapi"
 )
 
 // The tests in this file call every method that can write, as an account that has used up its budget. A new method

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/llm/fake"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/llm/fake"
 )
 
 // readOnlyRoutes names the routes whose GET and HEAD requests store nothing.

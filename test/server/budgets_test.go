@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
 )
 
 func skipBeforeMidnight(t *testing.T) {

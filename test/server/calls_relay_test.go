@@ -17,8 +17,8 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/turn/v5"
 
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
 )
 
 // joinCall joins users to a conversation's call, and returns a JSON request that names the call.

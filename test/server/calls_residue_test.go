@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/turnclient"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/turnclient"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 const (

@@ -8,16 +8,16 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/mutant"
-	"kith/actors/mutant/mutanttest"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/claims/claimstest"
-	"kith/internal/cli"
-	"kith/internal/e2ee"
-	"kith/internal/llm/fake"
-	fakepayment "kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/actors/mutant"
+	"kith.example/actors/mutant/mutanttest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/claims/claimstest"
+	"kith.example/internal/cli"
+	"kith.example/internal/e2ee"
+	"kith.example/internal/llm/fake"
+	fakepayment "kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 // startWithFault starts a server on which ann and bob are adults. fault is a mutant or a setting of the tenant.

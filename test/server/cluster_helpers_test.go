@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/gateway/socket"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/socket"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // tryStartNode starts a node of a cluster as `kith serve` does.

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/internal/cli"
-	"kith/internal/config"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage/keyring"
+	"kith.example/actors/cluster"
+	"kith.example/internal/cli"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/keyring"
 )
 
 // startInviter starts node "a" from a configuration file with an encryption key next to it.

@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 // These tests cover a node that lags behind the rest of its cluster.

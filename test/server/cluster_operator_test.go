@@ -15,12 +15,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 func (s *testServer) clusterStatus() string {

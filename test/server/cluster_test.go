@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/session"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/session"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // These tests check that a cluster looks like one server to its users. Operator commands are in cluster_operator_test.go.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // stallJoinRequest opens a gRPC connection without a key, and never sends a request.

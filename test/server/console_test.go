@@ -17,15 +17,15 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/config"
-	"kith/internal/outbound"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/internal/service/console"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/config"
+	"kith.example/internal/outbound"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/console"
 )
 
 // consoleClient sends requests as the console does in a browser, with a session from kith console.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 func TestContentReview_OpensCases(t *testing.T) {

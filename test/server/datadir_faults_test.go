@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 // These tests break the data directory outside the store: uploaded files, backups, and restored copies.

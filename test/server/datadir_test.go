@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/auth"
-	"kith/internal/cli"
-	"kith/internal/datadir"
+	"kith.example/gateway/auth"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
 )
 
 func TestDataDir_RestoresInPlace(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/e2ee"
+	"kith.example/actors/pb"
+	"kith.example/internal/e2ee"
 )
 
 const encryptDirects = "tenants.demo.policy.encrypt_directs=true"

@@ -13,10 +13,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/e2ee"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/e2ee"
+	"kith.example/internal/server/servertest"
 )
 
 // An e2eeDevice is a device of the Go client. It reaches the server through a proxy, which lets a test act as

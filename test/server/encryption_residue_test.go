@@ -16,14 +16,14 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/datadir"
-	"kith/internal/datadir/datadirtest"
-	"kith/internal/e2ee"
-	"kith/internal/server/servertest"
-	"kith/storage"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/datadir"
+	"kith.example/internal/datadir/datadirtest"
+	"kith.example/internal/e2ee"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
 )
 
 // Each canary is one word without a suffix, so that the search index would store it unchanged.

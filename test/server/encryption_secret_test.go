@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/e2ee"
+	"kith.example/actors/pb"
+	"kith.example/internal/e2ee"
 )
 
 // startSecretPair starts a server on which ann and bob have one device each.

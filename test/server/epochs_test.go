@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // syncState is what a device keeps of a sync response.

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
 )
 
 // erasureFixture is a stopped server that made a backup on another disk and then erased ann.

@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/datadir/datadirtest"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/datadir/datadirtest"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
 )
 
 // canaries are texts that only ann writes, so any match in a file is her data.

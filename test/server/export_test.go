@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // downloadExport calls GET /v1/export as a user.

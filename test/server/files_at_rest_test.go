@@ -11,14 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/messaging/files"
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 const fileCanary = "canary in a file"

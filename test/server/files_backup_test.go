@@ -16,12 +16,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/internal/service/files"
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/files"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 // checkFiles runs kith files check.

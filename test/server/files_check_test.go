@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/monitor"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/monitor"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // createGroup returns a group of ann, bob and cat.

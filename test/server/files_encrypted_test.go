@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 type encryptedFile struct{ id, token string }

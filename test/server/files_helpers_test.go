@@ -10,11 +10,11 @@ import (
 	"sync"
 	"testing"
 
-	feature "kith/actors/feature/messaging/files"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage/objects"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects"
 )
 
 // knownObjects maps names to feature.Object. It keeps the keys of deleted rows and stopped servers.

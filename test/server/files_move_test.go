@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects"
-	"kith/storage/objects/objectstest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects"
+	"kith.example/storage/objects/objectstest"
 )
 
 func bucketSettings(c objects.S3Config) []string {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"kith/internal/cli"
+	"kith.example/internal/cli"
 )
 
 func TestFileQuota_CountsUnfinishedUploads(t *testing.T) {

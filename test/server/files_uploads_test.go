@@ -23,10 +23,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 // upload stores a file with one request, and returns its ref.

@@ -26,14 +26,14 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/cluster/clusterpb"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/socket"
-	"kith/internal/cli"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/socket"
+	"kith.example/internal/cli"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // dialAsGateway connects to a node with the key in a gateway's invitation, as an attacker who stole it would.

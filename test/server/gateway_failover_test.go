@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/session"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/session"
+	"kith.example/internal/server/servertest"
 )
 
 // A tcpDevice does not reconnect, so these tests fail if a gateway disconnects it.

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/gateway/httpapi"
-	"kith/gateway/socket"
-	"kith/internal/cli"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/socket"
+	"kith.example/internal/cli"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // testGateway is a running gateway, with one node of its cluster that issues tokens.

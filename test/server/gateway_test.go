@@ -18,13 +18,13 @@ import (
 	"github.com/centrifugal/centrifuge-go"
 	"github.com/gorilla/websocket"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/gateway/session"
-	"kith/gateway/socket"
-	"kith/gateway/wire"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/session"
+	"kith.example/gateway/socket"
+	"kith.example/gateway/wire"
+	"kith.example/internal/server/servertest"
 )
 
 // These tests check that clients cannot tell a gateway from a node. Failures are in gateway_failover_test.go.

@@ -3,7 +3,7 @@ package server_test
 import (
 	"testing"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // Any user who knows an open group's ID can join the group.

@@ -20,13 +20,13 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/config"
-	"kith/internal/monitor"
-	"kith/internal/server/servertest"
+	"kith.example/actors/host"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/config"
+	"kith.example/internal/monitor"
+	"kith.example/internal/server/servertest"
 )
 
 func TestMain(m *testing.M) {

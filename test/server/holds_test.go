@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 // legalCase is a case about ann, in which pia proposes decisions and pat approves them.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/importer"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/importer"
+	"kith.example/internal/server/servertest"
 )
 
 // writeExportFiles returns a directory with the given contents by path.

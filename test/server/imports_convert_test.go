@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
 )
 
 func TestImportConvert_ReturnsRecordsOrAClearError(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"io"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 func TestImports_FailIfNoMessageIsValid(t *testing.T) {

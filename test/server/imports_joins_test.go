@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // lateJoins is a WhatsApp group that Bob joins late, and that Cy leaves for a while.

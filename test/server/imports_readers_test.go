@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/importer"
+	"kith.example/internal/cli"
+	"kith.example/internal/importer"
 )
 
 // An importRun is one call of kith import.

@@ -18,11 +18,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/importer"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/importer"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/host"
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/actors/host"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 func (s *testServer) wantAlerts(t *testing.T, want ...string) {

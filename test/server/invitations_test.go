@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 var invitedServer = []string{

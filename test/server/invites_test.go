@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 func TestInvitePreviews_ShowOnlyWorkingLinks(t *testing.T) {

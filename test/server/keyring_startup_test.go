@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/auth"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/gateway/auth"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 func TestKeyring_StartWaitsForHolders(t *testing.T) {

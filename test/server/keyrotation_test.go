@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // startRotation runs kith encryption rotate in the background. wait returns the only remaining key.

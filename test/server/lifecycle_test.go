@@ -11,9 +11,9 @@ import (
 	"time"
 	"weak"
 
-	"kith/actors/cluster"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 func TestLifecycle_NodeBehindAtStartCanStop(t *testing.T) {

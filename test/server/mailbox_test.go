@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // publishAddress gives a user an identity and an address that equals their user ID. more adds request fields.

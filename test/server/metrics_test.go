@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/certs"
-	"kith/gateway/httpapi"
+	"kith.example/gateway/certs"
+	"kith.example/gateway/httpapi"
 )
 
 func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/socket"
-	"kith/gateway/wire"
+	"kith.example/gateway/socket"
+	"kith.example/gateway/wire"
 )
 
 func TestSets_LazyChannelsDeliverFromAnotherSet(t *testing.T) {

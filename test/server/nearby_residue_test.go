@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/geo"
+	"kith.example/geo"
 )
 
 // areaEncodings returns the forms in which an area could be stored: as text, as the number in a request, as its sort

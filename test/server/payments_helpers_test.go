@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 // A shop is a bot that has sent ann an invoice for 20 USD, with the fake provider.

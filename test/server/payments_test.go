@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 func TestPayments_PurchaseAndForget(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/pion/turn/v5"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // This file has the TURN requests of TestPools_OnePartyCannotStarveAnother.

@@ -16,15 +16,15 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/httpapi"
-	"kith/gateway/wire"
-	"kith/internal/cli"
-	"kith/internal/config"
-	"kith/internal/llm/fake"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/wire"
+	"kith.example/internal/cli"
+	"kith.example/internal/config"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // A poolUse is a real request of ann, her bot or her tenant that needs a pool.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 // otherKey replaces the seller's account with one that has none of its objects, as a live key replaces a test key.

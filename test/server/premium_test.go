@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 var sponsoredSettings = []string{"tenants.demo.policy.sponsored_messages=true", "tenants.demo.policy.sponsored_min_subscribers=2"}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 func TestProcessors_PublicPageIsCurrent(t *testing.T) {

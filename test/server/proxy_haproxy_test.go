@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/certs"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/certs"
+	"kith.example/internal/server/servertest"
 )
 
 // haproxyFixture is a server behind HAProxy. It reuses the checks of nginx.

@@ -19,10 +19,10 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/gateway/certs"
-	"kith/gateway/httpapi"
-	"kith/gateway/wire"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/certs"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/wire"
+	"kith.example/internal/server/servertest"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // publicTribe is a tribe with a public page, together with its owner's client.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 func TestWebPush_GeneratedKeySurvivesRestart(t *testing.T) {

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/billing/refunds"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/payment"
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/billing/refunds"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/payment"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 const (

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/payment"
-	"kith/internal/payment/fake"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/payment"
+	"kith.example/internal/payment/fake"
+	"kith.example/internal/server/servertest"
 )
 
 func TestRefunds_UnspentAdBudget(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 // inRegion returns the settings of a server in a region.

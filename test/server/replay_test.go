@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/demo/replay"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/demo/replay"
+	"kith.example/internal/server/servertest"
 )
 
 const sampleIRCLog = `=== dave [n=d@example]  has joined #ubuntu

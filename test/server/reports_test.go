@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 func TestReports_ReportedUserCannotDestroyEvidence(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/backup"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/backup"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // A restoreFixture is a server with continuous backup, and a group of ann's with an invite link.

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/gateway/socket"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/socket"
 )
 
 func TestSanctions_LimitAppliesOnEveryTransport(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 func TestSearch_DeletesIndexBehindSymlink(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 // sendIndexedOnly sends a text, followed by enough messages that a search can find the text only through the index. It

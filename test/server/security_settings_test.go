@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 func TestHSTS_IsSentIfPublicURLIsHTTPS(t *testing.T) {

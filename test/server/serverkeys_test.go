@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 var allScopes = []string{"read", "write", "users", "sign_in", "system", "moderate"}

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // flakySMTP starts a mail server that defers its first valid recipient, and rejects unknown@example.org.

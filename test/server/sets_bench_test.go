@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/server/servertest"
 )
 
 // BenchmarkSetsPages measures the CPU time of all nodes for a page of 20 items, for a user with 50 tribes of

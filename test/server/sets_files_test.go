@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 func TestSetsFiles_SurviveCleanupOnOtherSet(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
 )
 
 // startTwoSets starts two replica sets of one node each: a is set 0, and b is set 32.

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/pb"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/pb"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 func (s *testServer) recoverSet(t *testing.T, acceptDataLoss bool) error {

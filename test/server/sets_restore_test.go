@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/internal/backup"
-	"kith/internal/cli"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/internal/backup"
+	"kith.example/internal/cli"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 func backupBucketSettings(bucket *objectstest.Server) []string {

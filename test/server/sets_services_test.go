@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // twoSets holds two one-node replica sets. Ann belongs to home.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 func TestSetsStatus_CommandsReachOtherSets(t *testing.T) {

@@ -3,9 +3,9 @@ package server_test
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/server/servertest"
 )
 
 // hasRowsOf reports whether the node's own store has a row of a tenant.

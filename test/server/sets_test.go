@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 // openDirectIn opens a direct conversation that belongs to a replica set, between two users of the given sets.

@@ -18,8 +18,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/internal/server"
-	"kith/internal/service/signin"
+	"kith.example/internal/server"
+	"kith.example/internal/service/signin"
 )
 
 func newBenchServer(b *testing.B) *testServer {

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/httpapi"
-	"kith/internal/backup"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
-	"kith/storage/objects/objectstest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/backup"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
+	"kith.example/storage/objects/objectstest"
 )
 
 const builtInAccounts = "tenants.demo.accounts=kith"

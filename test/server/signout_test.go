@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/client"
-	"kith/gateway/session"
-	"kith/gateway/socket"
-	"kith/gateway/wire"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/client"
+	"kith.example/gateway/session"
+	"kith.example/gateway/socket"
+	"kith.example/gateway/wire"
+	"kith.example/internal/server/servertest"
 )
 
 // noPings delays the first ping until long after a test has stopped waiting. The tokens are valid for hours and the

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // staticRoutes names the routes that may succeed without a token, because they serve no tenant's data.

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server/servertest"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server/servertest"
 )
 
 // corruptDataDir returns the data directory of a stopped server with two conversations. One block of the messages in

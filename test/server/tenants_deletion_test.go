@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/datadir"
-	"kith/internal/server"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/datadir"
+	"kith.example/internal/server"
+	"kith.example/internal/server/servertest"
 )
 
 // A filledTenant has a message, a scheduled message, a file and an unfinished upload, which all contain word.

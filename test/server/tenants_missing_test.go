@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 func TestTenants_WarnIfStoredButNotConfigured(t *testing.T) {

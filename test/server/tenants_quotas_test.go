@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 // usageOf runs `kith tenant usage` for today, which also stores the node's pending counts.

@@ -20,13 +20,13 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/actors/cluster"
-	"kith/gateway/auth"
-	"kith/gateway/client"
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/config"
-	"kith/internal/server/servertest"
+	"kith.example/actors/cluster"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/client"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/config"
+	"kith.example/internal/server/servertest"
 )
 
 // tryTenant runs `kith tenant` with the arguments in line.

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 const pngTile = "\x89PNG\r\n\x1a\n streets"

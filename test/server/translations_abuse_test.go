@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/server/servertest"
 )
 
 func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {

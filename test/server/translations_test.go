@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/llm/fake"
-	"kith/internal/server/servertest"
+	"kith.example/internal/llm/fake"
+	"kith.example/internal/server/servertest"
 )
 
 // A translationFixture is a server with a translator and a transcriber, and a group of three users who have consented

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/socket"
-	"kith/internal/server/servertest"
+	"kith.example/gateway/socket"
+	"kith.example/internal/server/servertest"
 )
 
 const headerEnd = "\r\n\r\n"

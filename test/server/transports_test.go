@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/client"
-	"kith/gateway/socket"
-	"kith/internal/config"
+	"kith.example/gateway/client"
+	"kith.example/gateway/socket"
+	"kith.example/internal/config"
 )
 
 // startWithDefaults starts a server with all listeners and the default limits.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/cli"
+	"kith.example/internal/cli"
 )
 
 func TestHTTP_RefusesTruncatedBodies(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
+	"kith.example/actors/entity"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
 )
 
 // hasWaitingTell reports whether the outbox of any shard has a tell of a method.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/httpapi"
-	"kith/internal/cli"
-	"kith/internal/server/servertest"
-	"kith/internal/service/console"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/cli"
+	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/console"
 )
 
 func (s *testServer) userCommandFlags() cli.UserFlags {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/internal/server/servertest"
+	"kith.example/internal/server/servertest"
 )
 
 // webhookEndpoint is a tenant's server that records webhook requests.

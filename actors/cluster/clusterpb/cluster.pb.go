@@ -9,7 +9,7 @@ package clusterpb
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	pb "kith/actors/pb"
+	pb "kith.example/actors/pb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"

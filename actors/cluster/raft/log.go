@@ -11,9 +11,9 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/storage"
 )
 
 // EntryID identifies a log entry.

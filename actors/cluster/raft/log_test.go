@@ -11,9 +11,9 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"kith/actors/entity"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // A disk holds the store of a Raft log.

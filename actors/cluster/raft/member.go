@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 // Message is a Raft message between members. The network may drop, delay or duplicate it.

@@ -9,7 +9,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 // ErrChanging is the result of a membership change proposed before the previous change was applied.

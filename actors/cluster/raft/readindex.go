@@ -6,7 +6,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 // readQueue batches linearizable reads. One ReadIndex request serves all waiting readers; the

@@ -9,7 +9,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 // Run calls Tick, Write and Apply as needed until ctx is done, and then stops the member.

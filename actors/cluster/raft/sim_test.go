@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/cluster/raft/rafttest"
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/mutant/mutanttest"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/raft/rafttest"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/mutant/mutanttest"
+	"kith.example/storage"
 )
 
 // A counterApp is a replicated counter. Like a host, its leader reads the count once and then proposes the next numbers

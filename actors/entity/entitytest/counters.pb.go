@@ -9,7 +9,7 @@ package entitytest
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	_ "kith/actors/pb"
+	_ "kith.example/actors/pb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"

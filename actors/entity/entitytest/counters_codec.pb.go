@@ -4,7 +4,7 @@
 package entitytest
 
 import (
-	pb "kith/actors/pb"
+	pb "kith.example/actors/pb"
 )
 
 func (m *DoRequest) SizeVT() int                                  { return pb.ProtoSize(m) }

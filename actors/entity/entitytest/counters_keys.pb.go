@@ -4,7 +4,7 @@
 package entitytest
 
 import (
-	pb "kith/actors/pb"
+	pb "kith.example/actors/pb"
 )
 
 // CountKey is the key of a row of Count.

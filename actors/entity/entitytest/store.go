@@ -6,7 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A Store is an in-memory replacement for package storage. The zero value is an empty store. Snapshots are

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"kith/actors/mutant"
+	"kith.example/actors/mutant"
 )
 
 const seedFile = "testdata/seeds.json"

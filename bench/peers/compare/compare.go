@@ -12,11 +12,11 @@ import (
 	"slices"
 	"time"
 
-	"kith/bench/peers/servers"
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/machine"
-	"kith/loadtest/result"
+	"kith.example/bench/peers/servers"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/machine"
+	"kith.example/loadtest/result"
 )
 
 // Format is the version of Comparison's JSON format.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/bench/peers/servers"
-	"kith/loadtest"
-	"kith/loadtest/exit"
+	"kith.example/bench/peers/servers"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
 )
 
 // scripted compares fake servers. script gives each server's cost in each round, in µs per message. A round with a cost

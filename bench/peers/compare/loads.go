@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/loadtest"
-	"kith/loadtest/exit"
-	"kith/loadtest/oracle"
-	"kith/loadtest/result"
+	"kith.example/loadtest"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/result"
 )
 
 // Sizes holds the flags that configure the workloads.

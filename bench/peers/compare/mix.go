@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/bench/peers/servers"
-	"kith/loadtest"
-	"kith/loadtest/plot"
-	"kith/loadtest/result"
+	"kith.example/bench/peers/servers"
+	"kith.example/loadtest"
+	"kith.example/loadtest/plot"
+	"kith.example/loadtest/result"
 )
 
 const (

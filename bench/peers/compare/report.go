@@ -10,9 +10,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"kith/bench/peers/servers"
-	"kith/loadtest/plot"
-	"kith/loadtest/result"
+	"kith.example/bench/peers/servers"
+	"kith.example/loadtest/plot"
+	"kith.example/loadtest/result"
 )
 
 // A table is a titled grid whose first row is the header.

@@ -5,8 +5,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // Centrifugo is a Centrifugo client that uses protobuf over WebSocket. Its token subscribes it to Channels,

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 // MQTT is an MQTT 5 client that uses one topic per conversation and QoS 1 in both directions. It does not

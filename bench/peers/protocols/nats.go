@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 // NATS is a NATS client. It publishes to a conversation's subject, where a stream stores and

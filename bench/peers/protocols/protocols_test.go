@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 // transcript records a client's actions in the format of the files in testdata.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // Tinode is a Tinode client that uses JSON over WebSocket and attaches to one topic. It neither receives

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"kith/gateway/wire"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/simclient"
 )
 
 // upgrade returns a WebSocket upgrade request. Each line in headers must end in CRLF.

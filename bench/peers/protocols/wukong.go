@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 // WuKong is a client for WuKongIM's binary protocol with encryption disabled. It does not receive its own

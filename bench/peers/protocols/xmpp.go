@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 
-	"kith/loadtest/simclient"
+	"kith.example/loadtest/simclient"
 )
 
 // XMPP is an ejabberd client. In a room, the echo of a message serves as its ack. Direct chats use stream

@@ -11,8 +11,8 @@ import (
 	"os/exec"
 	"strings"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest/simclient"
 )
 
 func centrifugo() Kind {

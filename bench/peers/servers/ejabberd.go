@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest/simclient"
 )
 
 func ejabberd() Kind {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest"
+	"kith.example/loadtest/simclient"
 )
 
 func TestUsage_IncludesChildProcesses(t *testing.T) {

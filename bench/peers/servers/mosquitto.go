@@ -4,8 +4,8 @@ import (
 	"context"
 	"os/user"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest/simclient"
 )
 
 func mosquitto() Kind {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest/simclient"
 )
 
 func nats(synced bool) Kind {

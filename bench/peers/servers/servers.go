@@ -12,9 +12,9 @@ import (
 	"regexp"
 	"time"
 
-	"kith/gateway/wire"
-	"kith/loadtest"
-	"kith/loadtest/simclient"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest"
+	"kith.example/loadtest/simclient"
 )
 
 // A Kind is a server product in a specific configuration.

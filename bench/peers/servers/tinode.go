@@ -17,8 +17,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest/simclient"
 )
 
 func tinode() Kind {

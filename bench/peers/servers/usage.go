@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"kith/loadtest"
+	"kith.example/loadtest"
 )
 
 // clockTick is the unit of times in /proc/*/stat.

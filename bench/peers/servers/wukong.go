@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"kith/bench/peers/protocols"
-	"kith/loadtest/simclient"
+	"kith.example/bench/peers/protocols"
+	"kith.example/loadtest/simclient"
 )
 
 func wukong() Kind {

@@ -5,10 +5,10 @@ package todos
 import (
 	"strconv"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/docs/example/todos/todospb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/docs/example/todos/todospb"
 )
 
 // Feature registers the Todos methods and the "todo" custom message type.

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/sim"
-	"kith/docs/example/todos"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/sim"
+	"kith.example/docs/example/todos"
 )
 
 // all contains the features of the example server.

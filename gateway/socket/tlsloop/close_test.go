@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"kith/gateway/certs"
+	"kith.example/gateway/certs"
 )
 
 // pair returns both ends of a TLS connection on here and there.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/internal/claims"
+	"kith.example/internal/claims"
 )
 
 // Prove tests the claim that names the running test. For each of the claim's profiles, observe must return nil if

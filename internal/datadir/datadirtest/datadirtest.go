@@ -19,8 +19,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/wal"
 
-	"kith/storage/cryptfs"
-	"kith/storage/keyring"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyring"
 )
 
 // defaultKeyFile repeats names from datadir. Importing it would add all of the server's dependencies to test/clients.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/actors/entity"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 func TestFind_SearchesEncryptedAndCompressedTables(t *testing.T) {

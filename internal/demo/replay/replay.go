@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/demo/irc"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/demo/irc"
 )
 
 // A Config configures a replay.

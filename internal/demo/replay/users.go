@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/client"
-	"kith/internal/demo/irc"
+	"kith.example/actors/pb"
+	"kith.example/gateway/client"
+	"kith.example/internal/demo/irc"
 )
 
 // enter connects a user if necessary, and adds them to the group if they are not a member.

@@ -21,8 +21,8 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
 )
 
 // Path is the URL path of the "Third-party services" page.

@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestAdmit_RejectsUndeclaredField(t *testing.T) {

@@ -3,8 +3,8 @@ package processors
 import (
 	"net/url"
 
-	"kith/actors/pb"
-	"kith/internal/legal"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal"
 )
 
 // A Register lists the parties that can receive one tenant's data.

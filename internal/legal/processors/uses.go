@@ -3,7 +3,7 @@ package processors
 import (
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // These are the data categories shown to users. Their translations are in internal/legal/words.

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/internal/llm"
+	"kith.example/actors/entity"
+	"kith.example/internal/llm"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/llm"
+	"kith.example/internal/llm"
 )
 
 // maxWholePieces limits the tokens in a non-streaming response, so that a "never stop" request terminates.

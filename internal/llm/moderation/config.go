@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/llm"
-	"kith/internal/outbound"
+	"kith.example/internal/llm"
+	"kith.example/internal/outbound"
 )
 
 // Config configures how a tenant's assistant questions and answers are moderated. The zero value applies

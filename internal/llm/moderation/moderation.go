@@ -16,9 +16,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/limiter"
-	"kith/internal/llm"
-	"kith/internal/outbound"
+	"kith.example/actors/limiter"
+	"kith.example/internal/llm"
+	"kith.example/internal/outbound"
 )
 
 // SelfHarm is the category of texts about suicide and self-injury.

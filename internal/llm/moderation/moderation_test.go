@@ -18,9 +18,9 @@ import (
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"kith/actors/limiter"
-	"kith/internal/llm"
-	"kith/internal/outbound"
+	"kith.example/actors/limiter"
+	"kith.example/internal/llm"
+	"kith.example/internal/outbound"
 )
 
 const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"

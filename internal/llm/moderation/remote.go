@@ -13,9 +13,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
-	"kith/internal/outbound"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
+	"kith.example/internal/outbound"
 )
 
 const (

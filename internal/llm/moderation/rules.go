@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"kith/actors/text"
+	"kith.example/actors/text"
 )
 
 // ruleSet holds a tenant's rules. It is immutable while in use.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stripe/stripe-go/v85"
 
-	"kith/internal/payment"
+	"kith.example/internal/payment"
 )
 
 // client sends webhooks and test payments. It does not follow redirects.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/gateway/client"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/client"
 )
 
 // Token returns a token that is valid for a day after issuedAt.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/socket"
-	"kith/internal/config"
-	"kith/internal/server"
+	"kith.example/gateway/socket"
+	"kith.example/internal/config"
+	"kith.example/internal/server"
 )
 
 // Server is a running server with the tenant "demo".

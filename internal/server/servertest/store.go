@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith/internal/config"
-	"kith/internal/datadir"
-	"kith/storage"
-	"kith/storage/keyring"
+	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/storage"
+	"kith.example/storage/keyring"
 )
 
 // Keyring unlocks a data directory with its default key file. It returns nil if the directory is not encrypted.

@@ -7,12 +7,12 @@ import (
 	"net/http"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
-	"kith/internal/llm/moderation"
-	"kith/internal/service/assistants"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/service/assistants"
 )
 
 const (

@@ -22,10 +22,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/service/assistants"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/assistants"
 )
 
 // An API serves the OpenAI-compatible API. All exported fields are required.

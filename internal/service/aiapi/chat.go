@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/llm"
-	"kith/internal/llm/moderation"
-	"kith/internal/service/assistants"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/service/assistants"
 )
 
 // A chat is a chat completion in progress.

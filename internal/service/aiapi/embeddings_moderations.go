@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/internal/llm"
-	"kith/internal/llm/moderation"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/moderation"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kith/internal/llm"
+	"kith.example/internal/llm"
 )
 
 // Limits on a chat request, which match OpenAI's.

@@ -11,9 +11,9 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/httpapi"
 )
 
 // apiRequest is an authenticated request to the AI API.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // eventStream is the body of a response with server-sent events. It has no buffer, so a model is read only as fast as the client reads.

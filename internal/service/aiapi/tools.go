@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
-	"kith/internal/llm"
-	"kith/internal/service/assistants"
+	"kith.example/actors/pb"
+	"kith.example/internal/llm"
+	"kith.example/internal/service/assistants"
 )
 
 const (

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
 )
 
 const (

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/platform/apps"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/platform/apps"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

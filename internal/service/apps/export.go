@@ -10,12 +10,12 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/wire"
-	"kith/internal/export"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/wire"
+	"kith.example/internal/export"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/config"
-	"kith/internal/service/premium"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/config"
+	"kith.example/internal/service/premium"
 )
 
 // maxPlanChanges limits the attempts to follow a subscription that keeps changing.

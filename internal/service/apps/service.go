@@ -16,18 +16,18 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/platform/apps"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/config"
-	"kith/internal/export"
-	"kith/internal/service/premium"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/platform/apps"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/config"
+	"kith.example/internal/export"
+	"kith.example/internal/service/premium"
+	"kith.example/internal/workgroup"
 )
 
 // callTimeout limits one call to an entity.

@@ -9,12 +9,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/llm"
-	"kith/internal/llm/moderation"
-	"kith/internal/workgroup"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/workgroup"
 )
 
 const (

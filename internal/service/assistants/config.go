@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
 )
 
 // Config configures one assistant.

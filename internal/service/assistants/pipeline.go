@@ -8,12 +8,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
-	"kith/internal/llm/moderation"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/moderation"
 )
 
 // Additions to the system prompt for minors and for users who may be at risk.

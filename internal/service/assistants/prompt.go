@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
-	"kith/internal/llm"
+	"kith.example/actors/pb"
+	"kith.example/internal/llm"
 )
 
 // The built-in system prompt, which follows the operator's instructions. It improves answers, but security

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A Quote is the JSON form of a message in a prompt. The model receives no other information about the

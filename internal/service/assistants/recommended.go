@@ -3,7 +3,7 @@ package assistants
 import (
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A recommendedTribe is a tribe's public profile as it appears in a prompt.

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 func TestAcquire_FewUsersCannotHoldAllStreams(t *testing.T) {

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 // A token is "<bot number>:<secret>". The secret is base64url, and starts with the tenant's number.

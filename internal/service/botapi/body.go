@@ -18,7 +18,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 const (

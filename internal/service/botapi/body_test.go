@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/limiter"
-	"kith/storage/objects"
+	"kith.example/actors/limiter"
+	"kith.example/storage/objects"
 )
 
 func newBudget() *limiter.Pool { return limiter.NewTenantPool(blockConfig("")) }

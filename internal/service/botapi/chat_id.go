@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A chatID is a parameter that names a chat: a user's number, a negated conversation ID, or the @username

@@ -1,9 +1,9 @@
 package botapi
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 type chatParams struct {

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // commandScopeParams select one of a bot's command lists.

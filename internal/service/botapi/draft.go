@@ -3,7 +3,7 @@ package botapi
 import (
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 type sendMessageDraftParams struct {

@@ -3,7 +3,7 @@ package botapi
 import (
 	"cmp"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 var errEditNotFound = badRequest("message to edit not found")

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
 )
 
 // An apiError is an error in Telegram's format. Bots match on descriptions, so use Telegram's text if it

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	_ "kith/actors/feature" // Declares the native errors.
+	"kith.example/actors/entity"
+	_ "kith.example/actors/feature" // Declares the native errors.
 )
 
 func TestErrors_TranslateExistingReasons(t *testing.T) {

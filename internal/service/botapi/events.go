@@ -1,8 +1,8 @@
 package botapi
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Published receives the events and signals of user entities on every node, in order. It does not block.

@@ -6,8 +6,8 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"kith/actors/pb"
-	"kith/internal/service/files"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/files"
 )
 
 // fileMACBytes is the length of the truncated HMAC in a file_id or file_unique_id.

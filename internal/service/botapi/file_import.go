@@ -6,10 +6,10 @@ import (
 	"reflect"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/media"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
 )
 
 // A mediaKind is a way to send a file. Its value is the name of Telegram's parameter.

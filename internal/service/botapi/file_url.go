@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/internal/outbound"
+	"kith.example/internal/outbound"
 )
 
 // These limits apply to fetching a file from a URL.

@@ -3,7 +3,7 @@ package botapi
 import (
 	"cmp"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 var errCannotCopy = badRequest("the message can't be copied")

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/internal/workgroup"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/internal/workgroup"
 )
 
 const (

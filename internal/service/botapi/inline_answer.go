@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"regexp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 const (

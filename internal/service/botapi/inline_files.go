@@ -4,11 +4,11 @@ import (
 	"errors"
 	"io"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/media"
-	"kith/internal/service/files"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
+	"kith.example/internal/service/files"
 )
 
 // maxThumbnailBytes limits a thumbnail, which is held in memory.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // An inlineResult has the fields of all supported types of InlineQueryResult. The type "photo" stands for both

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // sealInlineToken sets a token's bot and expiry, and encrypts it for one user. Any node can then serve the

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"path"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 type inviteLinkParams struct {

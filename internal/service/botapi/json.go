@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 // Decoded JSON can take 70 times the memory of its text. These limits keep a request to about 10 MB.

@@ -3,7 +3,7 @@ package botapi
 import (
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 var errInlineKeyboardExpected = badRequest("inline keyboard expected")

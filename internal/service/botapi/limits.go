@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // A longPoll is a running getUpdates request.

@@ -3,8 +3,8 @@ package botapi
 import (
 	"cmp"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 // memberParams are the parameters that name a user in a chat.

@@ -3,7 +3,7 @@ package botapi
 import (
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // textParams are the parameters of a formatted text.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // removalBan is the length of the ban with which unbanChatMember removes a member. The ban is lifted

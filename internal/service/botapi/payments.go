@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/feature/billing/payments"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/feature/billing/payments"
+	"kith.example/actors/pb"
 )
 
 var errInvalidTotal = badRequest("CURRENCY_TOTAL_AMOUNT_INVALID")

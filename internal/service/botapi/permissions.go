@@ -3,8 +3,8 @@ package botapi
 import (
 	"cmp"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 // permissionParams is ChatPermissions as a bot sends it. The pointers are for fields whose absence matters.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // minPollSeconds is the shortest time limit of a poll, as in Telegram.

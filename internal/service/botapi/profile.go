@@ -1,6 +1,6 @@
 package botapi
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // Many bots call the methods in this file when they start, and exit if one fails.
 

@@ -3,7 +3,7 @@ package botapi
 import (
 	"net/http"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func (r *request) readQueue(req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResponse, error) {

@@ -1,6 +1,6 @@
 package botapi
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 var errReactionInvalid = badRequest("REACTION_INVALID")
 

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"unicode/utf16"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A view renders one response of BotReads.Batch as Telegram's types. Its methods return nil for anything

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
-	"kith/internal/media"
-	"kith/internal/service/files"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
+	"kith.example/internal/service/files"
 )
 
 // stickerSide is the nominal size of a sticker, in pixels. Messages do not store the real one.

@@ -1,8 +1,8 @@
 package botapi
 
 import (
-	"kith/actors/feature/billing/payments"
-	"kith/actors/pb"
+	"kith.example/actors/feature/billing/payments"
+	"kith.example/actors/pb"
 )
 
 // Invoice is the content of an invoice message.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // An updateRenderer renders one kind of update, without its ID. The view contains the update's chat,

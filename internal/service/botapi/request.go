@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 // callTimeout limits a call to an entity.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 var errReplyNotFound = badRequest("message to be replied not found")

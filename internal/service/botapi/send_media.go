@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/media"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
 )
 
 const (

@@ -20,14 +20,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/outbound"
-	"kith/internal/service/files"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/outbound"
+	"kith.example/internal/service/files"
 )
 
 // Deps are the dependencies of a Service.

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/storage/objects"
 )
 
 // Spools reserve disk space in blocks. Each takes at least one, so the limits also bound the open files.

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/service/botapi/parsemode"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/botapi/parsemode"
 )
 
 const (

@@ -1,7 +1,7 @@
 package botapi
 
 import (
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A reply in a thread has a seq in that thread, but its message_id must be unique in the group, and must fit an int32.

@@ -5,10 +5,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/gateway/httpapi"
 )
 
 // Answer implements httpapi.Handler for the BotTokens service.

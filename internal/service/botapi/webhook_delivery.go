@@ -10,8 +10,8 @@ import (
 	"net/http"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/outbound"
+	"kith.example/actors/pb"
+	"kith.example/internal/outbound"
 )
 
 const (

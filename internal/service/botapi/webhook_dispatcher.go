@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"kith/actors/entity"
-	"kith/internal/outbound"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/internal/outbound"
+	"kith.example/internal/workgroup"
 )
 
 // MaxWebhookSockets is the most sockets that the webhooks of all bots use.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
-	"kith/internal/outbound"
+	"kith.example/actors/pb"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"testing"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi/httpapitest"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi/httpapitest"
 )
 
 // Requests to a calendar's URL must not exhaust its owner's rate limit, or the owner could not revoke the URL.

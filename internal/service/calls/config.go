@@ -11,7 +11,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"kith/internal/livekit"
+	"kith.example/internal/livekit"
 )
 
 // Config configures the servers that carry the media of calls.

@@ -10,11 +10,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/workgroup"
 )
 
 const (

@@ -22,14 +22,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/turnrelay"
-	"kith/storage/keyfile"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/turnrelay"
+	"kith.example/storage/keyfile"
 )
 
 const (

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/internal/livekit"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/internal/livekit"
+	"kith.example/internal/outbound"
 )
 
 // roomSweepInterval is about how long a former participant can stay connected to LiveKit.

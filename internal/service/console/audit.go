@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/gateway/httpapi"
+	"kith.example/gateway/httpapi"
 )
 
 // viewDedupWindow is the period in which repeated views of the same data share one audit entry.

@@ -1,8 +1,8 @@
 package console
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // budgetList is the response of POST /admin/storage/budgets.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/internal/monitor"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/internal/monitor"
 )
 
 // caseNotices returns a notice if cases await the tenant's staff. It identifies no user, so it needs no audit

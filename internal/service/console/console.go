@@ -11,14 +11,14 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/monitor"
-	"kith/internal/service/signin"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/monitor"
+	"kith.example/internal/service/signin"
+	"kith.example/internal/service/webhooks"
 )
 
 // A Server holds the server details.

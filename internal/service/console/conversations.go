@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 // conversationInfo describes a conversation without its messages.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"encoding/json"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
 )
 
 // DiagnosticTotals returns a tenant's crash and usage counts for the last days.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/messaging/files"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/messaging/files"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 const (

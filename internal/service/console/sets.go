@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster"
-	"kith/actors/entity"
-	"kith/internal/monitor"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/cluster"
+	"kith.example/actors/entity"
+	"kith.example/internal/monitor"
+	"kith.example/internal/service/webhooks"
 )
 
 // otherSets holds the calls to the leaders of the other replica sets. They omit unreachable sets, because

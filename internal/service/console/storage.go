@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/internal/backup"
-	"kith/internal/legal"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/internal/backup"
+	"kith.example/internal/legal"
 )
 
 const (

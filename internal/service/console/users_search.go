@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
+	"kith.example/actors/user"
 )
 
 // Names have no index, so a search scans the users, one page at a time. It ignores the member directory and privacy

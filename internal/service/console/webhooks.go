@@ -3,8 +3,8 @@ package console
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/entity"
+	"kith.example/internal/service/webhooks"
 )
 
 type webhook struct {

@@ -10,13 +10,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/identity/diagnostics"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/identity/diagnostics"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/workgroup"
 )
 
 const (

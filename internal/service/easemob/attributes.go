@@ -3,7 +3,7 @@ package easemob
 import (
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func attributeRoutes() []route {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/pb"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/webhooks"
 )
 
 // bucketLayout is the format of a "date key", in UTC.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

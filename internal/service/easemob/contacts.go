@@ -1,7 +1,7 @@
 package easemob
 
 import (
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
 )
 
 // An apiError is an error in Easemob's terms.

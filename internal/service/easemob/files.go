@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/service/files"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/files"
 )
 
 const (

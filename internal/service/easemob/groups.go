@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob/payload"
 )
 
 type importParams struct {

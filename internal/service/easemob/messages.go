@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob/payload"
 )
 
 // maxParallelSends limits the concurrent deliveries of one request. They share commits.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"errors"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob/payload"
 )
 
 // maxRecalls limits the messages in one legacy request. Each takes a commit.

@@ -8,9 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
 )
 
 // A request is one call of an endpoint.

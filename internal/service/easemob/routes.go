@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
 )
 
 // A route is one endpoint.

@@ -16,13 +16,13 @@ import (
 	"net/http"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/internal/service/files"
-	"kith/internal/service/signin"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/service/files"
+	"kith.example/internal/service/signin"
+	"kith.example/internal/service/webhooks"
 )
 
 // maxBodyBytes limits a request body, except for uploads. It fits a message to 600 users.

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob/payload"
 )
 
 // Easemob's limits. The members of its threads are the followers of a native thread.

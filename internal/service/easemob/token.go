@@ -10,9 +10,9 @@ import (
 	"math"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/auth"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/auth"
 )
 
 const (

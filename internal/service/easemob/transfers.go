@@ -1,6 +1,6 @@
 package easemob
 
-import "kith/actors/limiter"
+import "kith.example/actors/limiter"
 
 // maxTransfers limits concurrent uploads and history downloads, which each hold a temporary file or a compressor.
 const maxTransfers = 64

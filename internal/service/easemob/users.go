@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // These limits match Easemob's.

@@ -12,11 +12,11 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/gateway/wire"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/gateway/wire"
 )
 
 // An Exporter writes all data stored about a user as a ZIP file. Export calls allowed periodically, and

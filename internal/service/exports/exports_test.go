@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/httpapi/httpapitest"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/httpapi/httpapitest"
+	"kith.example/gateway/ratelimit"
 )
 
 // fakeExporter is an Exporter that calls functions provided by the test.

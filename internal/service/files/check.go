@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"kith/internal/media"
-	"kith/internal/outbound"
-	"kith/storage/objects"
+	"kith.example/internal/media"
+	"kith.example/internal/outbound"
+	"kith.example/storage/objects"
 )
 
 // Config configures file storage and transfer limits.

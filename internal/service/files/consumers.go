@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/storage/keyfile"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/storage/keyfile"
 )
 
 // The names of the journal consumers that delete discarded objects and leftover upload files.

@@ -7,9 +7,9 @@ import (
 	"io"
 	"path"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/storage/objects"
 )
 
 // objectNameBytes is the length of an object's name, before hex encoding.

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"io"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/storage/objects"
 )
 
 // StorePart durably stores r as a part of a data copy, and returns the part with its size, hash and key. A row must

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"syscall"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/messaging/files"
-	"kith/actors/limiter"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/messaging/files"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
 )
 
 // Quotas are fixed numbers, and their sum can exceed the disk. The disk is therefore also divided by the limiter's

@@ -3,8 +3,8 @@ package files
 import (
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
 )
 
 const mib = 1 << 20

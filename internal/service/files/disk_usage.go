@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/storage/objects"
 )
 
 const (

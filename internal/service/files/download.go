@@ -7,10 +7,10 @@ import (
 	"io"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/storage/objects"
 )
 
 // recheckInterval is how often a download rechecks access, so that a removed member is cut off within a

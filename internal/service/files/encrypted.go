@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/storage/objects"
 )
 
 const (

@@ -10,11 +10,11 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/media"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
+	"kith.example/storage/objects"
 )
 
 // cleanSuffix is appended to an upload's path for its object, if that is a cleaned or encrypted copy.

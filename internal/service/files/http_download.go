@@ -12,9 +12,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 const (

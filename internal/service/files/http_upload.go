@@ -15,8 +15,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 // Uploads implement tus 1.0.0 (https://tus.io/protocols/resumable-upload). To support a plain POST from

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

@@ -11,11 +11,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/media"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
+	"kith.example/storage/objects"
 )
 
 func newService(t *testing.T, transfers int) *Service {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"syscall"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 // maxLosses limits the lost objects that are tracked and logged. More than this indicates a failing disk,

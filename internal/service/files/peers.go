@@ -8,8 +8,8 @@ import (
 	"os"
 	"strings"
 
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // Peers gives access to the files on the other nodes of a cluster.

@@ -7,10 +7,10 @@ import (
 	"io"
 	"path"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/media"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/media"
 )
 
 // StoreReduced stores a reduced copy of an image as a file of who, and returns its ref and metadata. The

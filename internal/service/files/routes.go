@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 // Mount adds the upload and download routes and the gateway methods to h. Call it before Serve.

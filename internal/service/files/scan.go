@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/legal/processors"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/legal/processors"
 )
 
 const (

@@ -30,14 +30,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/tenancy"
-	"kith/gateway/ratelimit"
-	"kith/internal/media"
-	"kith/internal/outbound"
-	"kith/internal/workgroup"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/media"
+	"kith.example/internal/outbound"
+	"kith.example/internal/workgroup"
+	"kith.example/storage/objects"
 )
 
 // A Node executes calls on entities. host.Host implements it.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/actors/entity"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/storage/objects"
 )
 
 // CreateTemp returns a temporary file on the disk for uploads, if that has room for the given bytes and who is

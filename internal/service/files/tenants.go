@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // DeleteTenants deletes this node's unfinished uploads and all objects of the tenants that deleted selects.

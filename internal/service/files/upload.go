@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/storage/keyfile"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/storage/keyfile"
+	"kith.example/storage/objects"
 )
 
 // checkpointBytes is how often a long upload is synced. It limits both the data lost in a crash and the

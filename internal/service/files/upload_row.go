@@ -1,9 +1,9 @@
 package files
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/storage/objects"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/storage/objects"
 )
 
 // An uploadRow is the row that records an upload's progress: an ownedUpload or an encryptedFile.

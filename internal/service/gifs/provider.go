@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/limiter"
-	"kith/internal/outbound"
+	"kith.example/actors/limiter"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -14,11 +14,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/outbound"
 )
 
 const (

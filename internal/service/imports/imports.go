@@ -12,12 +12,12 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/trust"
-	"kith/gateway/httpapi"
-	"kith/internal/chatexport"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/trust"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/chatexport"
 )
 
 const (

@@ -14,11 +14,11 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 const (

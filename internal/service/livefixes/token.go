@@ -5,7 +5,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // claims are the contents of a token. The subject is the user.

@@ -1,6 +1,6 @@
 package mailbox
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errBatchTooLarge = entity.DefineError(entity.TooLarge, "too_many_recipient_devices",

@@ -9,10 +9,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
 )
 
 const (

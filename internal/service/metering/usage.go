@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
 )
 
 // warningPercent is the use of a quota at which warnings start.

@@ -8,11 +8,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/legal/processors"
-	"kith/internal/payment"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/payment"
 )
 
 // Answer implements httpapi.Handler for Payments.Checkout.

@@ -1,6 +1,6 @@
 package payments
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errCheckoutUnavailable = entity.DefineError(entity.Overloaded, "checkout_unavailable",

@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/payment"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/payment"
 )
 
 var statuses = map[payment.Status]pb.ReportPaymentRequest_Status{

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/text/language"
 
-	"kith/gateway/httpapi"
-	"kith/internal/legal"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/legal"
 )
 
 // returnPath is where the provider sends the browser after a checkout. The client shows the result, so this

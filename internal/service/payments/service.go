@@ -12,16 +12,16 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature/billing/payments"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/internal/outbound"
-	"kith/internal/payment"
-	"kith/internal/service/reconciler"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/billing/payments"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/outbound"
+	"kith.example/internal/payment"
+	"kith.example/internal/service/reconciler"
+	"kith.example/internal/workgroup"
 )
 
 // operationTimeout limits a checkout or a job, which can take several requests.

@@ -3,13 +3,13 @@ package payments
 import (
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/feature/billing/payments"
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/payment"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/billing/payments"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/payment"
 )
 
 // withTenant makes the request an anonymous call to the tenant in its path, which applies a rate limit.

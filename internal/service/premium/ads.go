@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/internal/payment"
+	"kith.example/actors/entity"
+	"kith.example/actors/host"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/internal/payment"
 )
 
 // adReference identifies an ad's payment in the provider's records, by the advertiser's number and the campaign.

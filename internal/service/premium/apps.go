@@ -3,8 +3,8 @@ package premium
 import (
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // appReference identifies a developer and their app in the provider's records.

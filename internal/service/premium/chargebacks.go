@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/internal/payment"
-	"kith/internal/service/reconciler"
+	"kith.example/internal/payment"
+	"kith.example/internal/service/reconciler"
 )
 
 // disputeWindow is how far before the previous sweep a dispute can have been opened. It can start as an inquiry, and

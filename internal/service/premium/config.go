@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/actors/money"
-	"kith/actors/policy"
+	"kith.example/actors/money"
+	"kith.example/actors/policy"
 )
 
 // Config configures a tenant's premium subscription.

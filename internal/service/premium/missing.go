@@ -3,8 +3,8 @@ package premium
 import (
 	"errors"
 
-	"kith/actors/pb"
-	"kith/internal/payment"
+	"kith.example/actors/pb"
+	"kith.example/internal/payment"
 )
 
 // The provider lacks the stored IDs after the operator has replaced a test key with a live key, or has set another

@@ -16,16 +16,16 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/payment"
-	"kith/internal/service/reconciler"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/payment"
+	"kith.example/internal/service/reconciler"
+	"kith.example/internal/workgroup"
 )
 
 const (

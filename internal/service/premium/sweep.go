@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/internal/payment"
-	"kith/internal/service/reconciler"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/internal/payment"
+	"kith.example/internal/service/reconciler"
 )
 
 // An account at the provider can be shared with other software and other servers. A sweep changes only objects that

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
-	"kith/actors/limiter"
+	"kith.example/actors/limiter"
 )
 
 // The time and redirect limits apply to a page, and again to its image. Sizes apply both before and after

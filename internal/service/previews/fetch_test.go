@@ -15,9 +15,9 @@ import (
 	"testing/iotest"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/internal/outbound"
 )
 
 func TestParsePage(t *testing.T) {

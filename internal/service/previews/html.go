@@ -18,7 +18,7 @@ import (
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/charset"
 
-	"kith/actors/conversation"
+	"kith.example/actors/conversation"
 )
 
 // maxRefreshSeconds is the longest delay of a refresh that counts as a redirect. A page that waits longer is

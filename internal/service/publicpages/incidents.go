@@ -5,9 +5,9 @@ import (
 	"html/template"
 	"time"
 
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 // incidentsPath is the page that lists a tenant's security incident notices.

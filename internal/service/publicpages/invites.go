@@ -9,13 +9,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/service/files"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/service/files"
 )
 
 const (

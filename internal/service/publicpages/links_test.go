@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 func TestLinks_Boundaries(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"encoding/xml"
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The tribe list and the sitemap let search engines discover the public pages. Both search the directory

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/geo"
 )
 
 // occurrence is one date of a meetup. It has an area, but never an address or attendees.

@@ -5,7 +5,7 @@ import (
 	_ "embed"
 	"html/template"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 var (

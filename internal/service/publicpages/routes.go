@@ -11,14 +11,14 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/legal/processors"
-	"kith/internal/service/files"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/service/files"
 )
 
 // Public tribes have web pages that require no account. /t/ lists the tribes, /t/<id> shows a tribe, and

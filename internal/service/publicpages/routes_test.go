@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/gateway/httpapi/httpapitest"
+	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi/httpapitest"
 )
 
 // Limits apply per caller. A rented server can have a whole IPv6 /48 (65,536 /64 networks), so a /48 must count as one

@@ -11,9 +11,9 @@ import (
 	"unicode"
 	"unicode/utf16"
 
-	"kith/actors/pb"
-	"kith/internal/legal"
-	"kith/internal/links"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal"
+	"kith.example/internal/links"
 )
 
 // A Language holds the translations and date formats for one locale.

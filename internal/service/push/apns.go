@@ -14,7 +14,7 @@ import (
 	aps "github.com/sideshow/apns2/payload"
 	"github.com/sideshow/apns2/token"
 
-	"kith/internal/legal/processors"
+	"kith.example/internal/legal/processors"
 )
 
 // minRenewalInterval is how often Apple allows a new provider token.

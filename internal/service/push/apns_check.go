@@ -10,8 +10,8 @@ import (
 	"github.com/sideshow/apns2"
 	aps "github.com/sideshow/apns2/payload"
 
-	"kith/actors/pb"
-	"kith/actors/tenancy"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
 )
 
 // noDevice has the form of a device token, but belongs to no device.

@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/user"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/user"
+	"kith.example/internal/workgroup"
 )
 
 // Computing recipients' badges is not charged to the sender's rate limit, so it must be cheap. See

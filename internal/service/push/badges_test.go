@@ -8,9 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
 )
 
 func (fx *fixture) badge(user string) uint64 {

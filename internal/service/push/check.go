@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // Check returns an error if a push service is unreachable, or if Google rejects the FCM key. It sends no

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/policy"
-	"kith/internal/outbound"
-	"kith/storage/keyfile"
+	"kith.example/actors/policy"
+	"kith.example/internal/outbound"
+	"kith.example/storage/keyfile"
 )
 
 // Config holds a tenant's push notification settings. The zero value enables only Web Push.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func fcmWithKey(t *testing.T, key, tokenURL string) FCM {

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/ratelimit"
 )
 
 // New connections to unknown push services share one rate limit. A TLS handshake costs milliseconds of CPU

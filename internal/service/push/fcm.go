@@ -15,10 +15,10 @@ import (
 	"golang.org/x/oauth2"
 	oauth2jwt "golang.org/x/oauth2/jwt"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/internal/legal/processors"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -19,13 +19,13 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/storage"
 )
 
 // testTimeout is how long a test waits for an expected event.

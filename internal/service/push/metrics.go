@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // These are the values of the outcome label. Attempts that get no response are labeled by

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
 )
 
 // Users choose their Web Push endpoints, so an attacker can register any number of hosts that never

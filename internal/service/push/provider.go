@@ -12,9 +12,9 @@ import (
 	"regexp"
 	"time"
 
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/outbound"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -21,8 +21,8 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"kith/actors/pb"
-	"kith/internal/legal"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal"
 )
 
 func inPEM(t testing.TB, key any) string {

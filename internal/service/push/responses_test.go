@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A documentedResponse is a row of a provider's table of errors, with what Kith must do about it.

@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
 )
 
 // attemptTimeout limits one delivery attempt, including any access token request.

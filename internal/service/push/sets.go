@@ -3,8 +3,8 @@ package push
 import (
 	"sync"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A notification is sent from its user's replica set, whichever set has the conversation. Each device then has

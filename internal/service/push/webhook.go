@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"time"
 
-	"kith/internal/legal/processors"
-	"kith/internal/outbound"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/outbound"
 )
 
 // webhook posts notifications to a tenant's endpoint in the Standard Webhooks format. The endpoint

@@ -14,8 +14,8 @@ import (
 	"github.com/ergochat/webpush-go/v2"
 	"github.com/golang-jwt/jwt/v5"
 
-	"kith/gateway/ratelimit"
-	"kith/internal/legal/processors"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/legal/processors"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // newBrowserFixture registers bob's browser at a push service. All connections go to the fake.

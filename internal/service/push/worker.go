@@ -12,14 +12,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/legal"
-	"kith/internal/outbound"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/legal"
+	"kith.example/internal/outbound"
+	"kith.example/internal/workgroup"
 )
 
 // ConsumerName identifies the Worker as a journal consumer.

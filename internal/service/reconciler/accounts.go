@@ -5,13 +5,13 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/feature/billing/refunds"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/actors/user"
-	"kith/internal/payment"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/billing/refunds"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/actors/user"
+	"kith.example/internal/payment"
 )
 
 const (

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/feature/billing/refunds"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/internal/payment"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature/billing/refunds"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/internal/payment"
 )
 
 // attemptTimeout limits one attempt, which makes several requests to the provider.

@@ -8,14 +8,14 @@ import (
 	"log/slog"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/llm/moderation"
-	"kith/internal/outbound"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/outbound"
+	"kith.example/internal/workgroup"
 )
 
 // ConsumerName is the name of the journal consumer that package automod declares.

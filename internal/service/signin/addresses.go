@@ -9,9 +9,9 @@ import (
 	"golang.org/x/net/idna"
 	"golang.org/x/text/width"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
 )
 
 const (

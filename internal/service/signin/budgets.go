@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/ratelimit"
 )
 
 var unlimited = map[string]int{"dev": 0, "bench": 0}

@@ -14,9 +14,9 @@ import (
 	altcha "github.com/altcha-org/altcha-lib-go/v2"
 	dto "github.com/prometheus/client_model/go"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/outbound"
 )
 
 // otherNumber returns a number without an account, in one of 100 ranges.

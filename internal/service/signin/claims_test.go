@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/internal/claims/claimstest"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/internal/claims/claimstest"
 )
 
 // newClaimFixture returns a fixture with a profile, for a test that configures the given settings. The

@@ -23,8 +23,8 @@ import (
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/wneessen/go-mail/smtp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func TestCode_SingleUseAndBoundToDevice(t *testing.T) {

@@ -13,11 +13,11 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/outbound"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/outbound"
 )
 
 // A Config configures a tenant's sign-in methods. Passwords, passkeys and QR codes need no settings.

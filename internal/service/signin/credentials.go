@@ -3,7 +3,7 @@ package signin
 import (
 	"cmp"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func (rq *request) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResponse, error) {

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	feature "kith/actors/feature/identity/signin"
-	"kith/actors/pb"
-	"kith/internal/legal/processors"
+	feature "kith.example/actors/feature/identity/signin"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal/processors"
 )
 
 // codeMessage is an email, SMS or call that carries a verification code. Its JSON form is the

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // signInShown returns what the device list says about the app's own sign-in.

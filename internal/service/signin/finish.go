@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/gateway/ratelimit"
-	"kith/internal/intrusion"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/intrusion"
 )
 
 // An account is the result of looking up a login name. Its user is empty if there is no such account.

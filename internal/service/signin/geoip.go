@@ -9,7 +9,7 @@ import (
 
 	"github.com/oschwald/maxminddb-golang/v2"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // roundedKm is the maximum error from rounding coordinates to whole degrees.

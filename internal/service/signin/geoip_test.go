@@ -18,7 +18,7 @@ import (
 	"github.com/maxmind/mmdbwriter"
 	mm "github.com/maxmind/mmdbwriter/mmdbtype"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // mapFile writes a GeoIP database in which the address of stranger(n) has the nth record, and returns its path.

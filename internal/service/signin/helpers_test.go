@@ -20,16 +20,16 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
-	"kith/actors/tenancy"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/outbound"
-	"kith/internal/service/webhooks"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/sim"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/outbound"
+	"kith.example/internal/service/webhooks"
 )
 
 // TestMain makes password hashes and proofs of work cheap. Tests of a whole server use the real parameters.

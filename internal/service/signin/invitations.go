@@ -1,8 +1,8 @@
 package signin
 
 import (
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // requireInvitation applies the policy key sign_up to a new account. It returns the invitation that the account must

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // In a QR code sign-in, the new device displays a link. A signed-in device scans it, shows the user which

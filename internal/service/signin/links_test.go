@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // shows starts a sign-in by QR code. It returns the pending proof, and the request with which another device looks up

@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/legal/processors"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/workgroup"
 )
 
 // MailerName is the name of the Mailer's journal consumer.

@@ -4,8 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"kith/actors/pb"
-	"kith/internal/intrusion"
+	"kith.example/actors/pb"
+	"kith.example/internal/intrusion"
 )
 
 // Values of the label "outcome" of kith_sign_in_codes_total.

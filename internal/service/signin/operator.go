@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/identity/signin"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/identity/signin"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 // FindUser returns the ID of the user who signs in with an email address or a phone number, or "" if there is none.

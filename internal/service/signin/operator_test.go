@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/identity/signin"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/identity/signin"
+	"kith.example/actors/pb"
 )
 
 const newPassword = "a brand new one"

@@ -10,7 +10,7 @@ import (
 	"github.com/go-webauthn/webauthn/protocol/webauthncose"
 	"github.com/go-webauthn/webauthn/webauthn"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // maxPasskeyBytes limits a stored passkey. An RSA passkey with the longest possible ID takes 3 KB.

@@ -22,13 +22,13 @@ import (
 	"github.com/trustelem/zxcvbn/frequency"
 	"golang.org/x/text/unicode/norm"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/gateway/ratelimit"
-	"kith/internal/intrusion"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/intrusion"
 )
 
 var passwordSignUp = policy.NewBool("password_sign_up", false, policy.Setting[bool]{

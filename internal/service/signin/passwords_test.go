@@ -12,10 +12,10 @@ import (
 
 	"github.com/alexedwards/argon2id"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/gateway/httpapi"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/gateway/httpapi"
 )
 
 func TestPassword_CreatesAccount(t *testing.T) {

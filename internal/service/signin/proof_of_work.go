@@ -9,10 +9,10 @@ import (
 
 	altcha "github.com/altcha-org/altcha-lib-go/v2"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/ratelimit"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/ratelimit"
 )
 
 var workDifficulty = policy.NewInt("proof_of_work_difficulty", 1000, policy.Setting[int]{Unit: "attempts", Min: 1, Max: 10_000,

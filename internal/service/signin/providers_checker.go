@@ -11,13 +11,13 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/identity/signin"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/identity/signin"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/workgroup"
 )
 
 // ProviderCheckerName is the name of the ProviderChecker's journal consumer.

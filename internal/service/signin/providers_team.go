@@ -10,9 +10,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/internal/legal/processors"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/internal/legal/processors"
 )
 
 const (

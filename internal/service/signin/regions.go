@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 const (

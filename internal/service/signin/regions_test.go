@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 const dutchNumber, otherDutchNumber, americanNumber = "+31612345678", "+31612345679", "+12025550123"

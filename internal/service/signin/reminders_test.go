@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // In these tests, the attacker has the owner's unlocked phone for a few minutes.

@@ -3,8 +3,8 @@ package signin
 import (
 	"net/http"
 
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
 )
 
 // Mount adds the sign-in methods to h and, on a development server, the page of the Mailbox.

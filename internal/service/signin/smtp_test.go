@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // smtpDialog returns an SMTP server that answers each command with reply, or accepts it if reply returns "".

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // ticketTTLs is the lifetime of each kind of ticket. Refresh tokens are valid as long as their device is

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	feature "kith/actors/feature/identity/signin"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/gateway/auth"
-	"kith/internal/intrusion"
+	"kith.example/actors/entity"
+	feature "kith.example/actors/feature/identity/signin"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/gateway/auth"
+	"kith.example/internal/intrusion"
 )
 
 var accessTTL = policy.NewDuration("access_token_ttl", 15*time.Minute, policy.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 var testTwilio = Twilio{AccountSID: "AC" + strings.Repeat("0", 32), AuthToken: "token", From: "+15005550006"}

@@ -1,6 +1,6 @@
 package tiles
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that clients can receive.
 var errTileHostUnavailable = entity.DefineError(entity.Overloaded, "tile_host_unavailable",

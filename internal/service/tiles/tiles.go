@@ -18,12 +18,12 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/policy"
-	"kith/gateway/httpapi"
-	"kith/gateway/ratelimit"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/policy"
+	"kith.example/gateway/httpapi"
+	"kith.example/gateway/ratelimit"
+	"kith.example/internal/outbound"
 )
 
 const (

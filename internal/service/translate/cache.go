@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 const (

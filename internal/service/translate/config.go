@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/language"
 
-	"kith/internal/llm"
+	"kith.example/internal/llm"
 )
 
 // Translator configures a tenant's translation provider.

@@ -29,19 +29,19 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/mutant"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/gateway/auth"
-	"kith/gateway/httpapi"
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
-	"kith/internal/llm/moderation"
-	"kith/internal/outbound"
-	"kith/internal/service/files"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
+	"kith.example/internal/llm/moderation"
+	"kith.example/internal/outbound"
+	"kith.example/internal/service/files"
 )
 
 const (

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
-	"kith/internal/media"
-	"kith/internal/service/files"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
+	"kith.example/internal/media"
+	"kith.example/internal/service/files"
 )
 
 const (

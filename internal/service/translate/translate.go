@@ -10,12 +10,12 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/internal/legal/processors"
-	"kith/internal/llm"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/llm"
+	"kith.example/internal/outbound"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
-	"kith/internal/llm"
+	"kith.example/internal/llm"
 )
 
 // model translates with a language model through the OpenAI API.

@@ -11,12 +11,12 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/internal/legal/processors"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/outbound"
 )
 
 const (

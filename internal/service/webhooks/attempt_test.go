@@ -17,8 +17,8 @@ import (
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"kith/actors/entity"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/internal/outbound"
 )
 
 func TestAttempt_SignedWithEverySecret(t *testing.T) {

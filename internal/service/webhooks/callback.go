@@ -10,12 +10,12 @@ import (
 	"io"
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/legal/processors"
-	"kith/internal/outbound"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/legal/processors"
+	"kith.example/internal/outbound"
+	"kith.example/internal/service/easemob/payload"
 )
 
 // callbackQueues holds a tenant's queues by callback ID.

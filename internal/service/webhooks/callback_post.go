@@ -7,10 +7,10 @@ import (
 	"io"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/pb"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/pb"
+	"kith.example/internal/outbound"
 )
 
 const (

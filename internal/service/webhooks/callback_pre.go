@@ -9,9 +9,9 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/outbound"
 )
 
 // preSendTimeout limits all pre-send requests of one command. It is shorter than the host's timeout for

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/pb"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob/payload"
 )
 
 func TestCallbackVerdict_Parse(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/internal/outbound"
 )
 
 const (

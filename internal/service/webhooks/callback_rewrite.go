@@ -10,7 +10,7 @@ import (
 	"reflect"
 	"slices"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A decodedPayload is a payload in the form that makes a request comparable with its response.

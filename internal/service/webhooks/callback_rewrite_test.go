@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
-	"kith/internal/service/easemob/payload"
+	"kith.example/actors/pb"
+	"kith.example/internal/service/easemob/payload"
 )
 
 func TestRewrite_AppliesOrRefusesEveryChange(t *testing.T) {

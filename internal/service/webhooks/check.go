@@ -13,11 +13,11 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/gateway/wire"
-	"kith/internal/legal/processors"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/gateway/wire"
+	"kith.example/internal/legal/processors"
 )
 
 const (

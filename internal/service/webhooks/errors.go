@@ -1,6 +1,6 @@
 package webhooks
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that clients can receive.
 var (

@@ -14,14 +14,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/actors/feature"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/tenancy"
-	"kith/internal/outbound"
-	"kith/storage"
+	"kith.example/actors/entity"
+	"kith.example/actors/feature"
+	"kith.example/actors/host"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/outbound"
+	"kith.example/storage"
 )
 
 func must(t testing.TB, err error) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/internal/outbound"
+	"kith.example/internal/outbound"
 )
 
 // An outcome is the result of an attempt, used as a metric label.

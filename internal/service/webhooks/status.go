@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // maxRecentAttempts limits the attempts per tenant that are kept for the operator's console.

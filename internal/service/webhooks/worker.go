@@ -12,13 +12,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith/actors/entity"
-	"kith/actors/invoke"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/tenancy"
-	"kith/internal/outbound"
-	"kith/internal/workgroup"
+	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
+	"kith.example/internal/outbound"
+	"kith.example/internal/workgroup"
 )
 
 const (

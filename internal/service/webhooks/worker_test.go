@@ -14,8 +14,8 @@ import (
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"go.uber.org/goleak"
 
-	"kith/actors/entity"
-	"kith/internal/outbound"
+	"kith.example/actors/entity"
+	"kith.example/internal/outbound"
 )
 
 // blockingEndpoint is an endpoint that responds only when the test tells it to.

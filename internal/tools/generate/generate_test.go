@@ -11,7 +11,7 @@ import (
 
 const small = `syntax = "proto3";
 package kith.v1;
-option go_package = "kith/actors/pb";
+option go_package = "kith.example/actors/pb";
 import "google/protobuf/descriptor.proto";
 extend google.protobuf.MessageOptions { map3 shape = 50001; }
 extend google.protobuf.FileOptions { bool hot = 50020; }
@@ -133,7 +133,7 @@ func TestGenerate_IsDeterministic(t *testing.T) {
 }
 
 func TestGenerate_PutsTestCodeBesideSource(t *testing.T) {
-	beside := strings.Replace(small, "kith/actors/pb", "kith/actors/entity/entitytest", 1)
+	beside := strings.Replace(small, "kith.example/actors/pb", "kith.example/actors/entity/entitytest", 1)
 	root := tree(t, map[string]string{"actors/entity/entitytest/hello.proto": beside})
 	if err := run(root, false); err != nil {
 		t.Fatal(err)
@@ -166,11 +166,11 @@ func TestGenerate_RejectsBadSources(t *testing.T) {
 			[]string{"actors/a.proto:10", "Nothing", "Nowhere"}},
 		{"an unused import",
 			map[string]string{"actors/a.proto": small, "actors/b.proto": "syntax = \"proto3\";\npackage kith.v1;\n" +
-				"option go_package = \"kith/actors/pb\";\nimport \"actors/a.proto\";\n"},
+				"option go_package = \"kith.example/actors/pb\";\nimport \"actors/a.proto\";\n"},
 			[]string{"actors/b.proto", "actors/a.proto", "not used"}},
 		{"another Go package",
-			map[string]string{"actors/a.proto": strings.Replace(small, "kith/actors/pb", "kith/pb", 1)},
-			[]string{"actors/a.proto", `"kith/pb"`, `want "kith/actors/pb"`}},
+			map[string]string{"actors/a.proto": strings.Replace(small, "kith.example/actors/pb", "kith.example/pb", 1)},
+			[]string{"actors/a.proto", `"kith.example/pb"`, `want "kith.example/actors/pb"`}},
 		{"no source", nil, []string{"no .proto file"}},
 	}
 	for _, c := range cases {
@@ -192,7 +192,7 @@ func TestKeys_EachTableHasType(t *testing.T) {
 	}
 	root := tree(t, map[string]string{"actors/pb/options.proto": string(options), "actors/marks.proto": `syntax = "proto3";
 package kith.v1;
-option go_package = "kith/actors/pb";
+option go_package = "kith.example/actors/pb";
 import "actors/pb/options.proto";
 message Mark { option (table) = { key: [MEMBER, SMALL, TEXT] names: ["member", "place", "word"] }; }
 message Only { option (table) = { number: 2 }; }
@@ -228,7 +228,7 @@ func TestTypeScript_CoversClientAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	head := "syntax = \"proto3\";\npackage kith.v1;\noption go_package = \"kith/actors/pb\";\nimport \"actors/pb/options.proto\";\n"
+	head := "syntax = \"proto3\";\npackage kith.v1;\noption go_package = \"kith.example/actors/pb\";\nimport \"actors/pb/options.proto\";\n"
 	root := tree(t, map[string]string{"actors/pb/options.proto": string(options), "actors/notes.proto": head + `
 service Notes {
   // Write keeps a note.

@@ -10,7 +10,7 @@ import (
 
 // The packages that require cgo are exempt. `make interop ONLY=macos` compiles them with a cross compiler.
 func TestMacOS_ServerTypeChecks(t *testing.T) {
-	needsCgo := map[string]bool{"github.com/uber/h3-go/v4": true, "kith/geo": true}
+	needsCgo := map[string]bool{"github.com/uber/h3-go/v4": true, "kith.example/geo": true}
 	roots, err := packages.Load(&packages.Config{
 		Dir: "../../..", Mode: packages.LoadTypes | packages.NeedDeps | packages.NeedSyntax,
 		Env: append(os.Environ(), "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0"),

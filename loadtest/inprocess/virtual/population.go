@@ -14,12 +14,12 @@ import (
 	"sync"
 	"time"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
-	"kith/gateway/session"
-	"kith/loadtest/exit"
-	"kith/loadtest/oracle"
-	"kith/loadtest/simclient"
+	"kith.example/actors/entity"
+	"kith.example/gateway/auth"
+	"kith.example/gateway/session"
+	"kith.example/loadtest/exit"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/simclient"
 )
 
 const (

@@ -3,11 +3,11 @@ package virtual
 import (
 	"fmt"
 
-	"kith/actors/pb"
-	"kith/gateway/session"
-	"kith/gateway/wire"
-	"kith/loadtest/oracle"
-	"kith/loadtest/simclient"
+	"kith.example/actors/pb"
+	"kith.example/gateway/session"
+	"kith.example/gateway/wire"
+	"kith.example/loadtest/oracle"
+	"kith.example/loadtest/simclient"
 )
 
 // maxFrameBytes is the largest frame that package socket accepts.

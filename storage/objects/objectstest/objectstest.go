@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 const (

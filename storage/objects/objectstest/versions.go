@@ -11,7 +11,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"kith/storage/objects"
+	"kith.example/storage/objects"
 )
 
 // EnableVersioning restarts the server, and makes its bucket keep overwritten and deleted objects.

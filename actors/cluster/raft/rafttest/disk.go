@@ -11,9 +11,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/storage"
-	"kith/storage/cryptfs"
-	"kith/storage/keyring"
+	"kith.example/storage"
+	"kith.example/storage/cryptfs"
+	"kith.example/storage/keyring"
 )
 
 // Disk is an in-memory disk for one store. It tracks which bytes have been synced.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/cluster/raft"
+	"kith.example/actors/cluster/raft"
 )
 
 // faults lists the faults that the simulation injects. Each heals within a few simulated seconds. do

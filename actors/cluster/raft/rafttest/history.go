@@ -7,8 +7,8 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"kith/actors/cluster/raft"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/storage"
 )
 
 // history records the actions of all members, for checking Raft's safety properties.

@@ -6,7 +6,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/cluster/raft"
+	"kith.example/actors/cluster/raft"
 )
 
 // network holds the state of the simulated network. All times are virtual.

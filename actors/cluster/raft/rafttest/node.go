@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/mutant"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/mutant"
+	"kith.example/storage"
 )
 
 // server is the state of a member that survives restarts.

@@ -24,9 +24,9 @@ import (
 	"testing/cryptotest"
 	"time"
 
-	"kith/actors/cluster/raft"
-	"kith/actors/mutant"
-	"kith/storage"
+	"kith.example/actors/cluster/raft"
+	"kith.example/actors/mutant"
+	"kith.example/storage"
 )
 
 // Members lists the IDs of a group's voters and learners.

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // When a user is erased, each Step scans at most scanBatch receipts and changes at most eraseBatch.

@@ -3,9 +3,9 @@ package assistants
 import (
 	"fmt"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // check verifies that each open answer has its question and all of its text, and that no text or receipt has outlived its answer.

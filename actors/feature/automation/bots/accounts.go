@@ -3,11 +3,11 @@ package bots
 import (
 	"cmp"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var maxBots = policy.NewInt("max_bots", 20, policy.Setting[int]{Unit: "bots", Min: 0, Max: 100, Premium: true,

@@ -12,9 +12,9 @@
 package bots
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Feature implements the Bots and BotReads services.

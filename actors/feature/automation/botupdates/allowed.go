@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // updateTypes returns the names that Telegram accepts in allowed_updates, including types that Kith never sends.

@@ -1,6 +1,6 @@
 package botupdates
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var errWebhookActive = entity.DefineError(entity.Conflict, "bot_webhook_active",
 	"the bot has a webhook; delete it before polling for updates")

@@ -1,9 +1,9 @@
 package botupdates
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 func setWebhook(tx *entity.Tx, req *pb.SetBotWebhookRequest) (*pb.SetBotWebhookResponse, error) {

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // maxAllowed limits a user's consents, so that List needs no paging.

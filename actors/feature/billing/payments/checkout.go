@@ -1,8 +1,8 @@
 package payments
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // maxOrders limits the orders in a wallet. Each is kept for a day, so this is also a daily quota.

@@ -1,6 +1,6 @@
 package payments
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errPaymentsDisabled = entity.DefineError(entity.Denied, "payments_disabled",

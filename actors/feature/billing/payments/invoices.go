@@ -5,10 +5,10 @@ import (
 	"math"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/money"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/money"
+	"kith.example/actors/pb"
 )
 
 const (

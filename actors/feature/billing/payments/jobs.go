@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A job is repeated by a timer until its result is reported. That one mechanism covers lost webhooks, an

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/width"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // An order passes through these states. Each has a timeout, so every order ends and is then deleted.

@@ -3,8 +3,8 @@ package payments
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // refundTimeout is how long an order waits for the result of its refund. The reconciler continues after that.

@@ -3,9 +3,9 @@ package premium
 import (
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 var deletions = entity.TableBy[pb.PremiumDeletionKey]()

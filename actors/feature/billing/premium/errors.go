@@ -1,6 +1,6 @@
 package premium
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var errPremiumDisabled = entity.DefineError(entity.Unsupported, "premium_disabled",
 	"this server does not offer Premium")

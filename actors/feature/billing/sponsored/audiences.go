@@ -6,9 +6,9 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // maxHashes limits one upload request. Each hash takes two asks, and every policy allows 200.

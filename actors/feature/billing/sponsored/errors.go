@@ -1,6 +1,6 @@
 package sponsored
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that operators and advertisers can receive.
 var (

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A campaign's matches are listed on an entity of their own, which outlives the advertiser's account. It sends both

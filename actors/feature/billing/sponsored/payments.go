@@ -3,9 +3,9 @@ package sponsored
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // The handlers in this file run on the advertiser's entity. internal/service/premium calls the provider.

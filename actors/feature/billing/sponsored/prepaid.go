@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // viewerStep is the unit in which viewers are sold and reported, and the smallest audience of an order.

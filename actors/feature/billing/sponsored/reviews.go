@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // reviewDeadline leaves time to charge the card, because a hold expires after about a week.

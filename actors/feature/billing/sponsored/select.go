@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/adselect"
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
-	"kith/actors/user"
+	"kith.example/actors/adselect"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
+	"kith.example/actors/user"
 )
 
 // Finding a user's interests reads at most maxDialogsScanned rows of their chat list, and asks at most

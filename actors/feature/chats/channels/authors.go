@@ -1,9 +1,9 @@
 package channels
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // onMessageSent records the author of an unsigned post, so that erasure can find it.

@@ -4,9 +4,9 @@
 package channels
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Feature is the channels feature.

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // check verifies the view counters. Each level's deltas must sum to the level above, and every post's view

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // View counts are stored as deltas, because per-post counters would need one write for every newly viewed

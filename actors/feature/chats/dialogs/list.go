@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // spareReads is the part of the read budget that is reserved for rows other than dialogs.

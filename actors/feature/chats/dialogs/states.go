@@ -3,8 +3,8 @@ package dialogs
 import (
 	"iter"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // pageStates holds the prefetched states of a page's conversations, by ID, and nil for an unavailable one. It is

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 // syncToken records that a device has all changes up to the revisions since. During pagination, until holds

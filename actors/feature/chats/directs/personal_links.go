@@ -3,10 +3,10 @@ package directs
 import (
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A link's token is its owner's number and its creation time, sealed with linkPurpose. It therefore needs no index,

@@ -3,11 +3,11 @@ package directs
 import (
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var maxRequests = policy.NewInt("max_requests_per_day", 50, policy.Setting[int]{Unit: "people", Min: 1, Max: 1_000_000,

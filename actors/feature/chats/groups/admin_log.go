@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, error) {

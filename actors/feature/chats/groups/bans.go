@@ -3,9 +3,9 @@ package groups
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Removing a user also bans them by default. The ban lasts until it expires, or until a moderator lifts it or

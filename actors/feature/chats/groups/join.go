@@ -3,9 +3,9 @@ package groups
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func invite(tx *entity.Tx, req *pb.InviteRequest) (*pb.InviteResponse, error) {

@@ -3,10 +3,10 @@ package groups
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // hidesMinors reports whether the member lists that me reads omit minors. They do wherever strangers can meet.

@@ -1,9 +1,9 @@
 package groups
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // changePhoto sets or removes the photo, and notifies the members.

@@ -3,10 +3,10 @@ package groups
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // Blocking a user does not hide their group messages, so groups can be used for harassment. Adding a user

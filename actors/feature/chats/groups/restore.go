@@ -3,9 +3,9 @@ package groups
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A restore to an earlier time loses later joins, but repeats later sanctions and exits. See entity.Caller.Repeated.

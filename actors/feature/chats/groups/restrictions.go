@@ -3,9 +3,9 @@ package groups
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A sanction is a restriction or a ban; one timer per user expires both. As in Telegram, a duration

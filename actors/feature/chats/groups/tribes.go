@@ -1,9 +1,9 @@
 package groups
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // evict removes a member as if they had left. If they are the owner and there is no successor, the

@@ -7,9 +7,9 @@
 package modes
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Feature implements the Modes service.

@@ -1,9 +1,9 @@
 package albums
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // onMessageRevoked deletes an album's own items with its post. If other users have added items, the album stays for them.

@@ -3,9 +3,9 @@ package comments
 import (
 	"math"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // requireForTenant returns an error unless the conversation is a chat thread that has not been deleted.

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // IDs of the two lists of top-level comments. A list of replies uses its parent's seq as its ID, which is

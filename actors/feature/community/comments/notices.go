@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // noticed records who was notified about each post or comment, so that the notices can be withdrawn when

@@ -1,9 +1,9 @@
 package comments
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A thread outlives its root, unless the root expires or a moderator deletes both. The parent records which threads have

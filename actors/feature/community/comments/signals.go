@@ -3,9 +3,9 @@ package comments
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Comments are not pushed to readers. Fanning out 1,000 comments per minute to 20,000 users would take

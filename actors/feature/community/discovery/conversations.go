@@ -3,9 +3,9 @@ package discovery
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // listingOf returns the listing of this conversation, or nil if it is not discoverable.

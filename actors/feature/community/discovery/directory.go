@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // The directory is sharded by listing, not by word. An update therefore takes one tell, each shard can

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
+	"kith.example/geo"
 )
 
 const (

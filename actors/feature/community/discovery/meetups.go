@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // reviewBatch is the number of meetups that one Step reindexes. Each needs up to maxTimedKeys hashes.

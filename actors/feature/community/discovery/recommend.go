@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // recommendPurpose is the consent for recommendations. Only feedback is stored: each recommendation

@@ -3,9 +3,9 @@ package discovery
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Feedback about a person holds their user ID. A relation (see user.SyncRelation) lets their erasure find the entry.

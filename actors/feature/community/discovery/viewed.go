@@ -3,9 +3,9 @@ package discovery
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // browsingPurpose is the consent for using the browsing history. The history is read for each request and

@@ -3,9 +3,9 @@ package meetups
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Requests specify local times and a recurrence rule. A meetup stores the resulting absolute times, so

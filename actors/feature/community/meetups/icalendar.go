@@ -6,9 +6,9 @@ import (
 
 	ics "github.com/arran4/golang-ical"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Each date is exported as a separate VEVENT in UTC. An RRULE would be shorter, but the user's RSVP

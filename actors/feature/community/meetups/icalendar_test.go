@@ -5,7 +5,7 @@ import (
 
 	ics "github.com/arran4/golang-ical"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestICalendar_SequenceGrowsOnSeatOrChange(t *testing.T) {

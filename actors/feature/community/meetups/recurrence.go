@@ -7,7 +7,7 @@ import (
 
 	"github.com/teambition/rrule-go"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
+	"kith.example/actors/entity"
 )
 
 var secondTuesday = time.Date(2026, 2, 10, 19, 0, 0, 0, entity.Zone("Europe/Berlin"))

@@ -6,10 +6,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/mutant"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/mutant"
+	"kith.example/actors/pb"
 )
 
 // A tribe runs one command at a time, so seat counts need no locking. Each RSVP is stored in answers,

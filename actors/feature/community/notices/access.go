@@ -3,9 +3,9 @@ package notices
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A notice of a reply or a mention ends when its user can no longer open it. Nothing that the user can read would

@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // maxCauses limits the causes stored per notice. The notice is withdrawn once all stored causes are

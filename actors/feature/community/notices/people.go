@@ -1,9 +1,9 @@
 package notices
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 func listPeople(v *entity.View, _ *pb.ListPersonNoticesRequest) (*pb.ListPersonNoticesResponse, error) {

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 func TestViews_ExactTo500ThenApproximateAndMonotonic(t *testing.T) {

@@ -3,10 +3,10 @@ package tribes
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 var grace = policy.NewDuration("tribe_grace_period", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,

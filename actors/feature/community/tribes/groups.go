@@ -3,9 +3,9 @@ package tribes
 import (
 	"cmp"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Only tribe members can be in a tribe's groups. A group asks its tribe before admitting a user, and the

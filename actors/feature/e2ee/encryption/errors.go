@@ -1,6 +1,6 @@
 package encryption
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var errCommitmentMismatch = entity.DefineError(entity.Invalid, "commitment_mismatch",
 	"the message did not contain this payload")

@@ -3,10 +3,10 @@ package encryption
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 var states = entity.OneRow[pb.CiphertextState]()

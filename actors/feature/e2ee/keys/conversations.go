@@ -1,10 +1,10 @@
 package keys
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // An encrypted conversation keeps a copy of its members' addresses, so that sending and acknowledging a

@@ -1,6 +1,6 @@
 package keys
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errIdentityExists = entity.DefineError(entity.Conflict, "identity_exists",

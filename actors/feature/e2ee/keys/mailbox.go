@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Delivering an envelope must not record its sender. It therefore uses no request ID, event, tell or timer, each of

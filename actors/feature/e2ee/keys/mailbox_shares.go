@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A crowded mailbox is divided among its senders, so that none of them can fill it. It counts them under keyed

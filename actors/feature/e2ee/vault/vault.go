@@ -8,10 +8,10 @@ import (
 	"time"
 	"unicode"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Feature implements the Vault service. The files feature checks an item's refs before Put.

@@ -3,10 +3,10 @@ package accounts
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var defaultIdleTTL = policy.NewDuration("idle_account_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 30 * day, Max: policy.Unlimited,

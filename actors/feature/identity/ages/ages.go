@@ -7,10 +7,10 @@ package ages
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // Feature registers the Ages service and its hooks.

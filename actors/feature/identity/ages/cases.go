@@ -3,10 +3,10 @@ package ages
 import (
 	"cmp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // reportQuota limits a user's daily calls of Report. It is about the size of a school class.

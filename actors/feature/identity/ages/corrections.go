@@ -3,9 +3,9 @@ package ages
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // falseAgeReport is the text of the automatic report about an adult who was registered as a minor.

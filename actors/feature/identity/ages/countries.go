@@ -3,9 +3,9 @@ package ages
 import (
 	"golang.org/x/text/language"
 
-	"kith/actors/entity"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var byCountry = policy.NewBool("min_age_by_country", false, policy.Setting[bool]{

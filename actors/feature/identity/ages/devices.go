@@ -1,9 +1,9 @@
 package ages
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Underage lockouts are stored on a separate entity per device, so that a rejected child cannot retry with

@@ -1,9 +1,9 @@
 package devices
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // recordSignOut makes a restore repeat a sign-out, whatever has caused it. A replaced device is exempt, because a restore

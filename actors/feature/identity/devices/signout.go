@@ -3,9 +3,9 @@ package devices
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // An app's backend may sign its own tokens, so Kith cannot revoke them individually. Instead, it stores

@@ -1,6 +1,6 @@
 package diagnostics
 
-import "kith/actors/pb"
+import "kith.example/actors/pb"
 
 // maxSeries limits the cardinality of a Sum, because clients choose the app version. Further series are
 // counted without a version, which adds at most one per platform, metric and screen.

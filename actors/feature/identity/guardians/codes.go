@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // codeTTL is how long a code is valid. It allows for a guardian who is traveling.

@@ -1,9 +1,9 @@
 package guardians
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // onAccountErased notifies an erased user's guardian and wards.

@@ -1,6 +1,6 @@
 package invitations
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errInvitationInvalid = entity.DefineError(entity.NotFound, "invitation_invalid",

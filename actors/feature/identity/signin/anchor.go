@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // An attacker with an unlocked phone can verify the account's email address, phone number and external

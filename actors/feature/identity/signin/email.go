@@ -1,9 +1,9 @@
 package signin
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // storeEmail keeps the encrypted address of the user's sign-in email. Each sign-in by email stores it again,

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var dormantAfter = policy.NewDuration("number_trusted_for", 30*day, policy.Setting[time.Duration]{Min: 7 * day, Max: 3660 * day,

@@ -3,10 +3,10 @@ package signin
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // Changing the phone number requires codes for both the old and the new number. If the old number is lost,

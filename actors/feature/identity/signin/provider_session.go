@@ -3,9 +3,9 @@ package signin
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // An account that has signed in through a team's identity provider has access only for the maximum session age after

@@ -3,10 +3,10 @@ package signin
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var resetDelay = policy.NewDuration("second_password_reset", 7*day, policy.Setting[time.Duration]{Min: day, Max: 30 * day,

@@ -3,9 +3,9 @@ package signin
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // resetAccess removes every way into the account except a new reset link. The link carries its own expiry.

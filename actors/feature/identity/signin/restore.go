@@ -1,10 +1,10 @@
 package signin
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // An owner who cannot recover their account signs up again and contacts support. Privacy staff then move the

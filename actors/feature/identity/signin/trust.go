@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var probation = policy.NewDuration("unusual_sign_in_delay", day, policy.Setting[time.Duration]{Min: 0, Max: user.MaxProbation,

@@ -3,9 +3,9 @@ package signin
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // endConfirmations requires all other devices to re-authenticate after a credential change, because they

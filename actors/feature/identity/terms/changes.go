@@ -3,7 +3,7 @@ package terms
 import (
 	"strings"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // changes returns the paragraphs that differ between two texts, in order. A paragraph that was

@@ -11,11 +11,11 @@ import (
 	"cmp"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/geo/meeting"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/geo/meeting"
 )
 
 // Feature registers the Encounters service and its rendezvous entities.

@@ -1,6 +1,6 @@
 package encounters
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that clients can receive.
 var (

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
-	"kith/geo/meeting"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
+	"kith.example/geo/meeting"
 )
 
 // Of two users who meet, the one whose ID sorts first stores the meetings and decides when to reveal them.

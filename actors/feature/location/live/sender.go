@@ -3,9 +3,9 @@ package live
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // maxOwn limits a user's simultaneous live locations, because the device sends every update to each

@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
+	"kith.example/geo"
 )
 
 var maxFound = policy.NewInt("nearby_people", 200, policy.Setting[int]{Unit: "people", Min: 1, Max: 500,

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // tokenBytes is the length of a recheck token before encoding. It can be guessed only one request at a time.

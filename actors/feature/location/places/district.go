@@ -6,9 +6,9 @@ import (
 	"math/bits"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/geo"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/geo"
 )
 
 // pageSize is the number of places per page. Each costs one query.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
-	"kith/actors/text"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
 )
 
 const (

@@ -3,8 +3,8 @@ package files
 import (
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // blobIndexDigits names a tenant's 16 blob index shards. The first hex digit of a content hash selects its

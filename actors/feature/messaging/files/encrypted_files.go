@@ -5,11 +5,11 @@ import (
 	"crypto/hmac"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // An encrypted file's row is in the blob index, and its uploader has a second row for the quota.

@@ -3,9 +3,9 @@ package files
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // beforeSetFriendRules moves file references from the old questions' images to the new ones. Like covers,

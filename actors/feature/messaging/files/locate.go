@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // locate authorizes a download. It runs on the caller's entity when the download starts, and twice a

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"math"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // The functions in this file support backups and integrity checks. They scan the whole store outside of

@@ -3,9 +3,9 @@ package files
 import (
 	"bytes"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // dataCopies yields the objects of the data copies in a tenant's cases, including those being written.

@@ -3,10 +3,10 @@ package files
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/limiter"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/limiter"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // An upload counts toward its account's and its tenant's quota from the moment that it begins.

@@ -3,9 +3,9 @@ package files
 import (
 	"cmp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // A plaintext object is encrypted in three steps: its row reserves a new name, the file service stores a copy

@@ -3,10 +3,10 @@ package files
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A message holds its files' names and blurred previews. When a user deletes a file that is in use, these must go too.

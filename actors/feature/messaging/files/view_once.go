@@ -3,9 +3,9 @@ package files
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // openFor is how long a device can download a view-once image after opening it. It allows for a retry

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // missingFilePrefix starts the ref of a file that the importer could not upload.

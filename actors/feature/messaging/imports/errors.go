@@ -1,6 +1,6 @@
 package imports
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errImportInProgress = entity.DefineError(entity.Conflict, "import_in_progress",

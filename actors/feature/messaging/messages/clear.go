@@ -3,9 +3,9 @@ package messages
 import (
 	"cmp"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // clearedBatch limits the cleared messages that one Step checks. Each check reads up to four rows.

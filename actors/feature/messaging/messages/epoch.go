@@ -1,8 +1,8 @@
 package messages
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // sharedHead answers the kernel, which asks it when a command on another entity names one of this conversation's seqs.

@@ -3,9 +3,9 @@ package messages
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // readFileSource returns the message from which a bot takes another user's files, or nil if the request needs

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 var maxForwards = policy.NewInt("max_forwards", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 100,

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // A purge erases messages that nobody can read any more: those of a deleted conversation, and those that every former

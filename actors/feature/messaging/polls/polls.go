@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Feature implements the Polls service.

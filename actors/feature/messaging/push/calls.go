@@ -3,9 +3,9 @@ package push
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A conversation's calls share one notification. Its PushNotice counts the calls in its seq fields. It uses the

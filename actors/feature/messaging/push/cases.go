@@ -1,8 +1,8 @@
 package push
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 func onSanctionChanged[E entity.Message](tx *entity.Tx, _ E) error {

@@ -3,9 +3,9 @@ package push
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Each activity notice has its own notification tag. Package notices decides when it alerts.

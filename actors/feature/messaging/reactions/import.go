@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // onImported stores an imported message's reactions, and reports whether it kept them all.

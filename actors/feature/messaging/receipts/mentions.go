@@ -3,11 +3,11 @@ package receipts
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // mentionType is the type of a text entity that mentions a user.

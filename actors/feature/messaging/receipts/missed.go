@@ -3,9 +3,9 @@ package receipts
 import (
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // missedBytes limits the encoded size of one conversation's missed events, so that a page with several

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // recount counts the unread messages of each member from the log, and compares the result with

@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Each thread is a conversation with its own log and index, so a tribe, page, group or channel searches its threads one at

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // discuss writes a post, and returns its thread.

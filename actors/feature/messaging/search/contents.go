@@ -5,9 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
-	"kith/actors/text"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
 )
 
 // textOf returns the searchable text of c. Spoilers are excluded, because a match would reveal them.

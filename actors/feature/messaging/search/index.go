@@ -8,9 +8,9 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
 )
 
 // The index divides a conversation into blocks of 256 seqs. Each block stores its posting lists in up to

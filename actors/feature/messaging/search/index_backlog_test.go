@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // flood fills some groups with texts whose words are all different, which costs the index most. It returns the groups.

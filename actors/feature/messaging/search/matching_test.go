@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"kith/actors/text"
+	"kith.example/actors/text"
 )
 
 func TestSearch_WordMatching(t *testing.T) {

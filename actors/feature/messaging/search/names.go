@@ -7,11 +7,11 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
+	"kith.example/actors/user"
 )
 
 // Names are not indexed. Each is read from its entity at search time, so a user can never be found by a

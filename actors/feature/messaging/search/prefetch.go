@@ -4,10 +4,10 @@ import (
 	"iter"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
 )
 
 // A single store searches conversations and threads one at a time, and each gets what the earlier ones left

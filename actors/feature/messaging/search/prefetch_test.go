@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"kith/actors/entity"
-	"kith/actors/featuretest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/featuretest"
+	"kith.example/actors/pb"
 )
 
 // Scripts have no index, so they do not cover the prefetching of indexed posts and comments.

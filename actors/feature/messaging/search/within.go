@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"math"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
 )
 
 func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResponse, error) {

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 func createPack(tx *entity.Tx, req *pb.CreateStickerPackRequest) (*pb.CreateStickerPackResponse, error) {

@@ -7,10 +7,10 @@
 package stickers
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // Feature implements the Stickers service.

@@ -3,10 +3,10 @@ package timers
 import (
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // Changing a conversation's auto-delete timer affects only later messages, so the log is divided into

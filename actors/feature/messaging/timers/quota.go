@@ -1,9 +1,9 @@
 package timers
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // dailyUsage tracks a user's scheduled messages by due date. Messages scheduled over weeks could otherwise

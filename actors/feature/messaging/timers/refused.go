@@ -1,9 +1,9 @@
 package timers
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // refuse stores row as a message that could not be sent. It sends the author a service message, unless the chat

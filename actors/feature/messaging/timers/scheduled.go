@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // A scheduled message is stored as a row until it is due, and then goes through Messages.Send with all the

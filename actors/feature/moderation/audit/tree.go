@@ -8,9 +8,9 @@ import (
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // checkpointFormat is the text of a checkpoint: the log's name, its size, its root hash and its epoch.

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // A Report describes a log that matches a checkpoint.

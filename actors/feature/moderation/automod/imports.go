@@ -1,9 +1,9 @@
 package automod
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // The spam rules treat the messages that a user imports as if that user sent them when strangers gain access.

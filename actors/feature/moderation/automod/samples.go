@@ -4,11 +4,11 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
-	"kith/actors/trust"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
+	"kith.example/actors/trust"
 )
 
 // Two texts are near copies if the Jaccard similarity of their word pairs is at least 0.5. Candidates are found

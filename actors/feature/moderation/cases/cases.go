@@ -5,11 +5,11 @@ package cases
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // Feature implements the Cases service.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 func decide(tx *entity.Tx, req *pb.DecideCaseRequest) (*pb.DecideCaseResponse, error) {

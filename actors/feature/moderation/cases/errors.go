@@ -1,6 +1,6 @@
 package cases
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errDailyCaseLimit = entity.DefineError(entity.TooLarge, "daily_case_limit_reached",

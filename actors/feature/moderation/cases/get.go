@@ -1,9 +1,9 @@
 package cases
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // An entryFilter returns an entry as the caller may see it, or nil. It must not modify its argument.

@@ -1,9 +1,9 @@
 package cases
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // The handlers in this file run on user entities.

@@ -3,9 +3,9 @@ package cases
 import (
 	"cmp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 func list(v *entity.View, req *pb.ListCasesRequest) (*pb.ListCasesResponse, error) {

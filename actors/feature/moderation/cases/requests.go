@@ -3,9 +3,9 @@ package cases
 import (
 	"cmp"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // openRightsRequest opens the caller's own request, or one that staff received by letter.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // maxScannedCases limits the search for a moderator's remaining cases, to stay below step_reads.

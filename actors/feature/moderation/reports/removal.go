@@ -3,11 +3,11 @@ package reports
 import (
 	"fmt"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // maxLoggedChars truncates a statement in the admin log to the length of other moderation reasons.

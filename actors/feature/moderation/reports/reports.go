@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // Feature implements the Reports service and the outcome REMOVE.

@@ -3,9 +3,9 @@ package rights
 import (
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // A copy is written in attempts. Each attempt starts from the beginning with new objects, and only the latest

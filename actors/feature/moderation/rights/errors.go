@@ -1,6 +1,6 @@
 package rights
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errCopyNotFound = entity.DefineError(entity.NotFound, "data_copy_not_found",

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // An appeal is the case whose ID is the sanction's ID, so there can be only one. Its first entry holds the

@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // The functions in this file run on the case that a moderator reviews.

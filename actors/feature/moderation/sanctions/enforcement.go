@@ -6,11 +6,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // limitHook enforces a method's `limited` option. The hook runs after the handler, so it reveals nothing about

@@ -1,6 +1,6 @@
 package sanctions
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errSanctionNotFound = entity.DefineError(entity.NotFound, "sanction_not_found",

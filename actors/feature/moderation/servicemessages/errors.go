@@ -1,6 +1,6 @@
 package servicemessages
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errNotFound = entity.DefineError(entity.NotFound, "service_message_not_found",

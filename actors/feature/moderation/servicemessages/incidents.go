@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"math"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // maxSectionChars lets an incident's four texts and their headings fit in one message.

@@ -1,9 +1,9 @@
 package servicemessages
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // maxNotices limits a user's stored security notices. Older ones remain in the chat.

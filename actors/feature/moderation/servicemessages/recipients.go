@@ -3,10 +3,10 @@ package servicemessages
 import (
 	"encoding/binary"
 
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // chatName is the title for clients that do not translate it.

@@ -3,8 +3,8 @@ package servicemessages
 import (
 	"fmt"
 
-	"kith/actors/money"
-	"kith/actors/pb"
+	"kith.example/actors/money"
+	"kith.example/actors/pb"
 )
 
 // refundTexts are the texts of a refund notice in one language.

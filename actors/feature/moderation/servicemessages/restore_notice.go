@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // announceRestore starts a message to all users. Each replica set requests it, and can repeat its request after a crash.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"kith/actors/pb"
+	"kith.example/actors/pb"
 )
 
 // unsentNotice returns the notice about a scheduled message that was not sent. at is its time, in Unix milliseconds. The notice

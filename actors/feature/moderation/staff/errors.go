@@ -1,6 +1,6 @@
 package staff
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errTooManyStaff = entity.DefineError(entity.TooLarge, "too_many_staff",

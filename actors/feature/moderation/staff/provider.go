@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // A team's identity provider grants and removes roles by its claims, but never removes one that a person has granted.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // A token that a server key obtains looks like any other token of the user. An account therefore never has

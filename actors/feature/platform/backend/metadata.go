@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // maxMetadataBytes limits the total size of a user's attribute keys and values. It matches Easemob.

@@ -1,6 +1,6 @@
 package directory
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 var (
 	errUserQuotaExceeded = entity.DefineError(entity.TooLarge, "tenant_user_quota_exceeded",

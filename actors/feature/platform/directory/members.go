@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/text"
-	"kith/actors/trust"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/text"
+	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // The member directory has no index of its own. Each user's entity matches its current name and checks its own privacy

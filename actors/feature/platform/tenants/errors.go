@@ -1,6 +1,6 @@
 package tenants
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that operators can receive.
 var (

@@ -7,8 +7,8 @@ import (
 	"cmp"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Feature registers the Tenants service.

@@ -1,10 +1,10 @@
 package webhooks
 
 import (
-	"kith/actors/conversation"
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/policy"
+	"kith.example/actors/conversation"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
 )
 
 // CheckRequired rejects messages and shared text when the tenant's webhook does not respond to their check.

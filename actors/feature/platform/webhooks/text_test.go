@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
-	"kith/actors/entity/entitytest"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/entity/entitytest"
+	"kith.example/actors/pb"
 )
 
 // The requests of package entitytest are recursive, and have no (user_text) options.

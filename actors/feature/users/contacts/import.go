@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 const day = 24 * time.Hour

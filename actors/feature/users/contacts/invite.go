@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Each imported number has a counter of the address books that contain it. Registered numbers are

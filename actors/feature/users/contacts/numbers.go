@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
-	"kith/actors/policy"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
+	"kith.example/actors/policy"
+	"kith.example/actors/user"
 )
 
 // foundAfter hides the exact time at which a user signed up.

@@ -3,10 +3,10 @@ package contacts
 import (
 	"slices"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/phonenumber"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/phonenumber"
+	"kith.example/actors/user"
 )
 
 // removeNumbers deletes the address book entries that req removes, and stores book. It does not refund their lookups.

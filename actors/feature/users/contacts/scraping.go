@@ -3,9 +3,9 @@ package contacts
 import (
 	"fmt"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/trust"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/trust"
 )
 
 // maxConsecutiveNumbers is the number of consecutive phone numbers in one request that suggests enumeration.

@@ -1,9 +1,9 @@
 package friends
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 func add(tx *entity.Tx, req *pb.AddFriendRequest) (*pb.AddFriendResponse, error) {

@@ -1,9 +1,9 @@
 package friends
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Adult strangers cannot send friend requests to minors. This file ends the requests and friendships that

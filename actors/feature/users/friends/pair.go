@@ -1,9 +1,9 @@
 package friends
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // decide applies one user's action on the pair's entity, and notifies the affected users.

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 func rulesOf(v *entity.View, req *pb.FriendRulesRequest) (*pb.FriendRulesResponse, error) {

@@ -3,9 +3,9 @@
 package marks
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // Feature implements the Marks service.

@@ -1,6 +1,6 @@
 package people
 
-import "kith/actors/entity"
+import "kith.example/actors/entity"
 
 // Errors that clients can receive.
 var (

@@ -1,9 +1,9 @@
 package people
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // user.SpendQuota calls these handlers on the user's entity.

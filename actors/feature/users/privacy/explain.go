@@ -1,9 +1,9 @@
 package privacy
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // explain never reports a suspension. The caller is not entitled to know, and the gateway rejects suspended users

@@ -4,8 +4,8 @@
 package privacy
 
 import (
-	"kith/actors/entity"
-	"kith/actors/policy"
+	"kith.example/actors/entity"
+	"kith.example/actors/policy"
 )
 
 // Feature registers the Privacy service.

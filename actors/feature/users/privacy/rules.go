@@ -1,9 +1,9 @@
 package privacy
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 func get(v *entity.View, _ *pb.GetPrivacyRequest) (*pb.GetPrivacyResponse, error) {

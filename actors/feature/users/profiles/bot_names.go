@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // botSuffix ends the username of every bot, and of no user or chat, so that neither can pose as the other.

@@ -1,8 +1,8 @@
 package profiles
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // Public groups and channels share the namespace of usernames. These handlers run on the username's entity.

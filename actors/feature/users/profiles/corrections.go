@@ -1,9 +1,9 @@
 package profiles
 
 import (
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/actors/user"
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/user"
 )
 
 // checkCorrection lets staff see a validation error before they close a rights request.

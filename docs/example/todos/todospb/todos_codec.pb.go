@@ -4,7 +4,7 @@
 package todospb
 
 import (
-	pb "kith/actors/pb"
+	pb "kith.example/actors/pb"
 )
 
 func (m *AddRequest) SizeVT() int                                  { return pb.ProtoSize(m) }

@@ -4,7 +4,7 @@
 package todospb
 
 import (
-	pb "kith/actors/pb"
+	pb "kith.example/actors/pb"
 )
 
 // TodoKey is the key of a row of Todo.

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"kith/internal/links"
+	"kith.example/internal/links"
 )
 
 // candidate matches a bot command, a mention or a hashtag. isDetected checks the context of a match.

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 // wrappedPrefix starts the type of Custom content whose data is a whole Easemob body. A customEvent cannot

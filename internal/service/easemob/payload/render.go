@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/actors/conversation"
-	"kith/actors/pb"
+	"kith.example/actors/conversation"
+	"kith.example/actors/pb"
 )
 
 // A Payload is a message as callbacks and history files contain it.
