@@ -657,7 +657,7 @@ const file_actors_feature_location_accessories_accessories_proto_rawDesc = "" +
 	"\x04Pair\x12\x1d.kith.v1.PairAccessoryRequest\x1a\x1e.kith.v1.PairAccessoryResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12U\n" +
 	"\x06Rename\x12\x1f.kith.v1.RenameAccessoryRequest\x1a .kith.v1.RenameAccessoryResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Z\n" +
 	"\x06Unpair\x12\x1f.kith.v1.UnpairAccessoryRequest\x1a .kith.v1.UnpairAccessoryResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12V\n" +
-	"\x04List\x12\x1f.kith.v1.ListAccessoriesRequest\x1a .kith.v1.ListAccessoriesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04List\x12\x1f.kith.v1.ListAccessoriesRequest\x1a .kith.v1.ListAccessoriesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_location_accessories_accessories_proto_rawDescOnce sync.Once

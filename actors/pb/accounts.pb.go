@@ -1787,7 +1787,7 @@ const file_actors_feature_identity_accounts_accounts_proto_rawDesc = "" +
 	"\x0eForgetMessages\x12\x1e.kith.v1.ForgetMessagesRequest\x1a\x1f.kith.v1.ForgetMessagesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
 	"\vForgetOwner\x12\x1b.kith.v1.ForgetOwnerRequest\x1a\x1c.kith.v1.ForgetOwnerResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12\\\n" +
 	"\rNotePrivilege\x12\x1d.kith.v1.NotePrivilegeRequest\x1a\x1e.kith.v1.NotePrivilegeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
-	"\x0eForgetRelation\x12\x1e.kith.v1.ForgetRelationRequest\x1a\x1f.kith.v1.ForgetRelationResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x0eForgetRelation\x12\x1e.kith.v1.ForgetRelationRequest\x1a\x1f.kith.v1.ForgetRelationResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_accounts_accounts_proto_rawDescOnce sync.Once

@@ -322,14 +322,14 @@ const file_actors_conversation_activity_proto_rawDesc = "" +
 	"\amembers\x18\x04 \x03(\rB\x04\xb0\xb5\x18\x01R\amembers\x12\x1c\n" +
 	"\x06others\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x06others\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12'\n" +
-	"\freading_bots\x18\a \x03(\rB\x04\xb0\xb5\x18\x01R\vreadingBots:^\x9a\xb5\x18Z\b\xa8\x06\x1a+to show who joined, left or changed a group*\x1bconversations/<id>/activity0\x03@\x01J\x01\x01X\x01j\x02byB\x8e\x05\xaa\xb6\x18\xda\x01\n" +
+	"\freading_bots\x18\a \x03(\rB\x04\xb0\xb5\x18\x01R\vreadingBots:^\x9a\xb5\x18Z\b\xa8\x06\x1a+to show who joined, left or changed a group*\x1bconversations/<id>/activity0\x03@\x01J\x01\x01X\x01j\x02byB\x96\x05\xaa\xb6\x18\xda\x01\n" +
 	"+to show who joined, left or changed a group\x1ayчтобы показывать, кто вступил в группу, вышел из неё или изменил её\"0用于显示谁加入、退出或更改了群组\xaa\xb6\x181\n" +
 	"\fchat created\x1a\x13чат создан\"\f创建聊天\xaa\xb6\x18D\n" +
 	"\rmembers added\x1a%участники добавлены\"\f添加成员\xaa\xb6\x18A\n" +
 	"\x0emember removed\x1a!участник исключён\"\f移除成员\xaa\xb6\x18c\n" +
 	"\fbot promoted\x1a6бот назначен администратором\"\x1b将机器人设为管理员\xaa\xb6\x188\n" +
 	"\rphoto changed\x1a\x19фото изменено\"\f更换头像\xaa\xb6\x186\n" +
-	"\rphoto removed\x1a\x17фото удалено\"\f移除头像Z\x0ekith/actors/pbb\x06proto3"
+	"\rphoto removed\x1a\x17фото удалено\"\f移除头像Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_activity_proto_rawDescOnce sync.Once

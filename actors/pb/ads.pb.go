@@ -199,7 +199,7 @@ type Ad struct {
 	Url        string                 `protobuf:"bytes,3,opt,name=url,proto3" json:"url,omitempty"`
 	Topics     []ChannelTopic_Topic   `protobuf:"varint,4,rep,packed,name=topics,proto3,enum=kith.v1.ChannelTopic_Topic" json:"topics,omitempty"`
 	Languages  []string               `protobuf:"bytes,5,rep,name=languages,proto3" json:"languages,omitempty"` // Up to 20 ISO 639-1 codes, such as "en".
-	// ISO 3166-1 codes, such as "NL", which match a user's phone prefix or IP address. Up to 50.
+	// ISO 3166-1 codes, such as "GB" but not "UK", which match a user's phone prefix or IP address. Up to 50.
 	Countries []string `protobuf:"bytes,6,rep,name=countries,proto3" json:"countries,omitempty"`
 	// Shows the ad only to the users from AddAudience. Edit cannot change it. It cannot be combined with topics,
 	// languages or countries, which could narrow the audience to one person.
@@ -2550,7 +2550,7 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"OpenReview\x12\x1c.kith.v1.OpenAdReviewRequest\x1a\x1d.kith.v1.OpenAdReviewResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12]\n" +
 	"\fCancelReview\x12\x1e.kith.v1.CancelAdReviewRequest\x1a\x1f.kith.v1.CancelAdReviewResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12]\n" +
 	"\fRecordReview\x12\x1e.kith.v1.RecordAdReviewRequest\x1a\x1f.kith.v1.RecordAdReviewResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
-	"\x0eRecordDelivery\x12 .kith.v1.RecordAdDeliveryRequest\x1a!.kith.v1.RecordAdDeliveryResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xc8\r\xaa\xb6\x18\xb4\x01\n" +
+	"\x0eRecordDelivery\x12 .kith.v1.RecordAdDeliveryRequest\x1a!.kith.v1.RecordAdDeliveryResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xd0\r\xaa\xb6\x18\xb4\x01\n" +
 	"!to review, bill and show your ads\x1acчтобы проверять, оплачивать и показывать вашу рекламу\"*用于审核、结算和展示你的广告\xaa\xb6\x184\n" +
 	"\vadvertising\x1a\x17ваша реклама\"\f你的广告\xaa\xb6\x18(\n" +
 	"\x02ad\x1a\x14объявление\"\f广告内容\xaa\xb6\x18=\n" +
@@ -2590,7 +2590,7 @@ const file_actors_feature_billing_sponsored_ads_proto_rawDesc = "" +
 	"спорт\"\x06体育\xaa\xb6\x18(\n" +
 	"\x06travel\x1a\x16путешествия\"\x06旅行\xaa\xb6\x18\x16\n" +
 	"\x04food\x1a\x06еда\"\x06美食\xaa\xb6\x18\"\n" +
-	"\bshopping\x1a\x0eпокупки\"\x06购物Z\x0ekith/actors/pbb\x06proto3"
+	"\bshopping\x1a\x0eпокупки\"\x06购物Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_sponsored_ads_proto_rawDescOnce sync.Once

@@ -1948,7 +1948,7 @@ const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\tSetHidden\x12\".kith.v1.SetAlbumItemHiddenRequest\x1a#.kith.v1.SetAlbumItemHiddenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\tScrubPage\x12\x1b.kith.v1.ScrubAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12T\n" +
-	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_albums_albums_proto_rawDescOnce sync.Once

@@ -2114,7 +2114,7 @@ const file_actors_feature_platform_apps_apps_proto_rawDesc = "" +
 	"\n" +
 	"SetRenewal\x12\x1d.kith.v1.SetAppRenewalRequest\x1a\x1e.kith.v1.SetAppRenewalResponse\"\n" +
 	"\x8a\xb5\x18\x06@\x01P\x01`\x01\x12L\n" +
-	"\aRefresh\x12\x1a.kith.v1.RefreshAppRequest\x1a\x1b.kith.v1.RefreshAppResponse\"\b\x8a\xb5\x18\x04@\x01`\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aRefresh\x12\x1a.kith.v1.RefreshAppRequest\x1a\x1b.kith.v1.RefreshAppResponse\"\b\x8a\xb5\x18\x04@\x01`\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_apps_apps_proto_rawDescOnce sync.Once

@@ -26,9 +26,9 @@ type Grant_Scope int32
 const (
 	Grant_SCOPE_UNSPECIFIED Grant_Scope = 0
 	Grant_CONVERSATION      Grant_Scope = 1 // The most recent messages of a conversation, or posts and comments of a tribe, within a time range.
-	Grant_MESSAGES          Grant_Scope = 2 // Individually selected messages.
+	Grant_MESSAGES          Grant_Scope = 2 // Up to 50 selected messages, such as search results.
 	Grant_TAGS              Grant_Scope = 3 // The user's interests.
-	Grant_AREA              Grant_Scope = 4 // The user's location, rounded to 0.1 degrees.
+	Grant_AREA              Grant_Scope = 4 // The user's location, rounded to 0.1 degrees. Not available for minors.
 	Grant_RECOMMENDATIONS   Grant_Scope = 5 // The tribes and meetups recommended to the user.
 )
 
@@ -811,7 +811,7 @@ func (x *StopAnswerResponse) GetSeq() uint64 {
 }
 
 // AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
-// while the answer is stalled.
+// every 10 seconds while no text arrives.
 type AnswerPending struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // The seq of the question.
@@ -4812,7 +4812,7 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\n" +
 	"ForgetPage\x12\x1d.kith.v1.ForgetAnswersRequest\x1a\x1e.kith.v1.ForgetAnswersResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\fRetryStalled\x12\x1c.kith.v1.RetryStalledRequest\x1a\x1d.kith.v1.RetryStalledResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_assistants_assistants_proto_rawDescOnce sync.Once

@@ -496,7 +496,7 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\x04next\x18\x03 \x01(\x04R\x04next\x12\x14\n" +
 	"\x05wrote\x18\x04 \x01(\x04R\x05wrote:W\x9a\xb5\x18S\b\xd8\x02\x1a8to show moderators who changed what in the last two days0\x01@\x01J\x01\x06X\x01j\vact.user_id\"N\n" +
 	"\fAdminLogHead\x12\x12\n" +
-	"\x04last\x18\x01 \x01(\x04R\x04last:*\x9a\xb5\x18&\b\xd9\x02\x1a\x1bto number admin log entries0\x03@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04last\x18\x01 \x01(\x04R\x04last:*\x9a\xb5\x18&\b\xd9\x02\x1a\x1bto number admin log entries0\x03@\x01X\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_audit_proto_rawDescOnce sync.Once

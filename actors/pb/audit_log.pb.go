@@ -1718,7 +1718,7 @@ const file_actors_feature_moderation_audit_audit_log_proto_rawDesc = "" +
 	"\x04Sign\x12\x19.kith.v1.SignAuditRequest\x1a .kith.v1.AuditCheckpointResponse\"\x12\x8a\xb5\x18\v\b\x04\x12\x03log(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x04Read\x12\x19.kith.v1.ReadAuditRequest\x1a\x1a.kith.v1.ReadAuditResponse\"\x12\x8a\xb5\x18\v\b\x04\x12\x03log(\x01@\x01\x90\x02\x01\x12f\n" +
 	"\bIdentify\x12!.kith.v1.IdentifyAuditUserRequest\x1a\".kith.v1.IdentifyAuditUserResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12d\n" +
-	"\tCaseState\x12\x1e.kith.v1.AuditCaseStateRequest\x1a\x1f.kith.v1.AuditCaseStateResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\tCaseState\x12\x1e.kith.v1.AuditCaseStateRequest\x1a\x1f.kith.v1.AuditCaseStateResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_audit_audit_log_proto_rawDescOnce sync.Once

@@ -1331,8 +1331,8 @@ const file_actors_feature_moderation_automod_automod_proto_rawDesc = "" +
 	"\aSuspect\x12\x1b.kith.v1.SuspectSpamRequest\x1a\x1c.kith.v1.SuspectSpamResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Limit\x12\x1c.kith.v1.LimitSpammerRequest\x1a\x1d.kith.v1.LimitSpammerResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12_\n" +
 	"\x04Text\x12\x1a.kith.v1.ReviewTextRequest\x1a\x1b.kith.v1.ReviewTextResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
-	"\x04Flag\x12\x1b.kith.v1.FlagMessageRequest\x1a\x1c.kith.v1.FlagMessageResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x010\x01@\x01B\xfc\x02\xaa\xb6\x18\xe7\x02\n" +
-	"Xto detect spam, using keyed hashes of public messages and of first messages to strangers\x1a\xb4\x01чтобы выявлять спам по хешам с ключом для публичных сообщений и первых сообщений незнакомым людям\"T通过公开消息和发给陌生人的首批消息的密钥哈希识别垃圾信息Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Flag\x12\x1b.kith.v1.FlagMessageRequest\x1a\x1c.kith.v1.FlagMessageResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x010\x01@\x01B\x84\x03\xaa\xb6\x18\xe7\x02\n" +
+	"Xto detect spam, using keyed hashes of public messages and of first messages to strangers\x1a\xb4\x01чтобы выявлять спам по хешам с ключом для публичных сообщений и первых сообщений незнакомым людям\"T通过公开消息和发给陌生人的首批消息的密钥哈希识别垃圾信息Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_automod_automod_proto_rawDescOnce sync.Once

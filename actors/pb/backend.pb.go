@@ -1422,8 +1422,8 @@ const file_actors_feature_platform_backend_backend_proto_rawDesc = "" +
 	"\x06Create\x12\x19.kith.v1.CreateKeyRequest\x1a\x1a.kith.v1.CreateKeyResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12P\n" +
 	"\x06Revoke\x12\x19.kith.v1.RevokeKeyRequest\x1a\x1a.kith.v1.RevokeKeyResponse\"\x0f\x8a\xb5\x18\v\b\x04(\x010\x01@\x01\xe0\x01\x01\x12J\n" +
-	"\x04List\x12\x18.kith.v1.ListKeysRequest\x1a\x19.kith.v1.ListKeysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x85\x02\xaa\xb6\x18\xf0\x01\n" +
-	"6to store the details that the app adds to your account\x1a\x83\x01чтобы хранить сведения, которые приложение добавляет к вашему аккаунту\"0用于保存应用为你的账号添加的信息Z\x0ekith/actors/pbb\x06proto3"
+	"\x04List\x12\x18.kith.v1.ListKeysRequest\x1a\x19.kith.v1.ListKeysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x8d\x02\xaa\xb6\x18\xf0\x01\n" +
+	"6to store the details that the app adds to your account\x1a\x83\x01чтобы хранить сведения, которые приложение добавляет к вашему аккаунту\"0用于保存应用为你的账号添加的信息Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_backend_backend_proto_rawDescOnce sync.Once

@@ -854,7 +854,7 @@ const file_actors_feature_automation_bots_bot_reads_proto_rawDesc = "" +
 	"\x04Chat\x12\x1b.kith.v1.BotReadChatRequest\x1a\x10.kith.v1.BotChat\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12J\n" +
 	"\x04User\x12\x1b.kith.v1.BotReadUserRequest\x1a\x10.kith.v1.BotUser\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12o\n" +
 	"\x10NumberReplyBlock\x12 .kith.v1.NumberReplyBlockRequest\x1a\x19.kith.v1.ReplyBlockNumber\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\xd8\x01\x01\x12q\n" +
-	"\x0eFindReplyBlock\x12\x1e.kith.v1.FindReplyBlockRequest\x1a\x1f.kith.v1.FindReplyBlockResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x0eFindReplyBlock\x12\x1e.kith.v1.FindReplyBlockRequest\x1a\x1f.kith.v1.FindReplyBlockResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_bots_bot_reads_proto_rawDescOnce sync.Once

@@ -176,7 +176,7 @@ const file_actors_feature_automation_botdrafts_botdrafts_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextR\x04text\x12\x1b\n" +
 	"\tafter_seq\x18\x02 \x01(\x04R\bafterSeq:\v\x92\xb5\x18\a\b\xc8\t\x10\x03\x18\x012p\n" +
 	"\tBotDrafts\x12c\n" +
-	"\x04Send\x12\x1c.kith.v1.SendBotDraftRequest\x1a\x1d.kith.v1.SendBotDraftResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x02B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Send\x12\x1c.kith.v1.SendBotDraftRequest\x1a\x1d.kith.v1.SendBotDraftResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x02B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescOnce sync.Once

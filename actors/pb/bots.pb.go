@@ -2382,6 +2382,7 @@ func (*OwnBotsChanged) Descriptor() ([]byte, []int) {
 }
 
 // CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press.
+// A bot can answer one press several times, so use the first answer.
 type CallbackAnswered struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	QueryId       string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
@@ -3044,13 +3045,13 @@ const file_actors_feature_automation_bots_bots_proto_rawDesc = "" +
 	"\tBotTokens\x12Y\n" +
 	"\tCreateBot\x12\x19.kith.v1.CreateBotRequest\x1a\x1a.kith.v1.CreateBotResponse\"\x15\x8a\xb5\x18\x11@\x01`\x01x\x06\x9a\x01\busername\x12U\n" +
 	"\x06Rotate\x12\x1e.kith.v1.RotateBotTokenRequest\x1a\x1f.kith.v1.RotateBotTokenResponse\"\n" +
-	"\x8a\xb5\x18\x06@\x01`\x01x\x06B\xfa\x06\xaa\xb6\x18\xaf\x01\n" +
+	"\x8a\xb5\x18\x06@\x01`\x01x\x06B\x82\a\xaa\xb6\x18\xaf\x01\n" +
 	"(to run a bot and let its owner manage it\x1aTчтобы бот работал, а владелец мог им управлять\"-用于运行机器人并让所有者管理它\xaa\xb6\x18y\n" +
 	"\x1dto list the bots that you own\x1a5чтобы показывать ваших ботов\"!用于列出你拥有的机器人\xaa\xb6\x18\x98\x01\n" +
 	"!to list all bots for the operator\x1aJчтобы показывать оператору список ботов\"'用于向运营者列出所有机器人\xaa\xb6\x18\xd0\x01\n" +
 	"-to tell apart bots that had the same username\x1amчтобы различать ботов, у которых было одно имя пользователя\"0用于区分曾使用同一用户名的机器人\xaa\xb6\x18\xa3\x01\n" +
 	"'to show a bot’s commands and keyboard\x1aOчтобы показывать команды и клавиатуру бота\"'用于显示机器人的命令和键盘\xaa\xb6\x18\x1b\n" +
-	"\x04bots\x1a\bботы\"\t机器人Z\x0ekith/actors/pbb\x06proto3"
+	"\x04bots\x1a\bботы\"\t机器人Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_bots_bots_proto_rawDescOnce sync.Once

@@ -1455,8 +1455,8 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"SetWebhook\x12\x1d.kith.v1.SetBotWebhookRequest\x1a\x1e.kith.v1.SetBotWebhookResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12q\n" +
 	"\rRecordFailure\x12'.kith.v1.RecordBotWebhookFailureRequest\x1a(.kith.v1.RecordBotWebhookFailureResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12[\n" +
 	"\bMaintain\x12 .kith.v1.MaintainBotQueueRequest\x1a!.kith.v1.MaintainBotQueueResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x94\x01\xa0\xb6\x18\x01\xaa\xb6\x18|\n" +
-	"\x1bto deliver updates to a bot\x1a=чтобы доставлять боту обновления\"\x1e用于向机器人发送更新Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x9c\x01\xa0\xb6\x18\x01\xaa\xb6\x18|\n" +
+	"\x1bto deliver updates to a bot\x1a=чтобы доставлять боту обновления\"\x1e用于向机器人发送更新Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_botupdates_botupdates_proto_rawDescOnce sync.Once

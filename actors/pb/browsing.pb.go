@@ -869,7 +869,7 @@ const file_actors_feature_community_browsing_browsing_proto_rawDesc = "" +
 	"\x06Record\x12\x1e.kith.v1.RecordBrowsingRequest\x1a\x1f.kith.v1.RecordBrowsingResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListBrowsedRequest\x1a\x1c.kith.v1.ListBrowsedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12X\n" +
 	"\x05Pause\x12\x1d.kith.v1.PauseBrowsingRequest\x1a\x1e.kith.v1.PauseBrowsingResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12Y\n" +
-	"\x06Delete\x12\x1d.kith.v1.DeleteBrowsedRequest\x1a\x1e.kith.v1.DeleteBrowsedResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\xe0\x01\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Delete\x12\x1d.kith.v1.DeleteBrowsedRequest\x1a\x1e.kith.v1.DeleteBrowsedResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\xe0\x01\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_browsing_browsing_proto_rawDescOnce sync.Once

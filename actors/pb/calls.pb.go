@@ -2574,10 +2574,10 @@ const file_actors_feature_messaging_calls_calls_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12V\n" +
 	"\vStopRinging\x12\x1b.kith.v1.StopRingingRequest\x1a\x1c.kith.v1.StopRingingResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12e\n" +
 	"\n" +
-	"MayConnect\x12\x1e.kith.v1.MayConnectCallRequest\x1a\x1f.kith.v1.MayConnectCallResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\xae\x04\xaa\xb6\x18\xb2\x01\n" +
+	"MayConnect\x12\x1e.kith.v1.MayConnectCallRequest\x1a\x1f.kith.v1.MayConnectCallResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\xb6\x04\xaa\xb6\x18\xb2\x01\n" +
 	"4to connect the participants of a call while it lasts\x1aWчтобы соединять участников звонка, пока он идёт\"!在通话期间连接各参与者\xaa\xb6\x18\xb7\x01\n" +
 	"+to ring your devices when someone calls you\x1a\\чтобы ваши устройства звонили при входящем вызове\"*在有人呼叫你时让你的设备响铃\xaa\xb6\x18\xa6\x01\n" +
-	"\"to limit repeated unanswered calls\x1aWчтобы ограничивать повторные звонки без ответа\"'限制反复拨打无人接听的通话Z\x0ekith/actors/pbb\x06proto3"
+	"\"to limit repeated unanswered calls\x1aWчтобы ограничивать повторные звонки без ответа\"'限制反复拨打无人接听的通话Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_calls_calls_proto_rawDescOnce sync.Once

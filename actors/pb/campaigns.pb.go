@@ -2121,7 +2121,7 @@ const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\rDeleteMatches\x12%.kith.v1.DeleteAudienceMatchesRequest\x1a&.kith.v1.DeleteAudienceMatchesResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04list(\x010\x01@\x02\x12\\\n" +
 	"\rLeaveAudience\x12\x1d.kith.v1.LeaveAudienceRequest\x1a\x1e.kith.v1.LeaveAudienceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12W\n" +
 	"\fJoinAudience\x12\x1c.kith.v1.JoinAudienceRequest\x1a\x1d.kith.v1.JoinAudienceResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_sponsored_campaigns_proto_rawDescOnce sync.Once

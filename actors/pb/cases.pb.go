@@ -2485,9 +2485,9 @@ const file_actors_feature_moderation_cases_cases_proto_rawDesc = "" +
 	"\n" +
 	"StaffQueue\x12\x1a.kith.v1.StaffQueueRequest\x1a\x1a.kith.v1.ListCasesResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12d\n" +
 	"\n" +
-	"TribeQueue\x12\x1a.kith.v1.TribeQueueRequest\x1a\x1a.kith.v1.ListCasesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\xf8\x02\xaa\xb6\x18\xbe\x01\n" +
+	"TribeQueue\x12\x1a.kith.v1.TribeQueueRequest\x1a\x1a.kith.v1.ListCasesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x80\x03\xaa\xb6\x18\xbe\x01\n" +
 	"2to show you the state of your reports and requests\x1a\\чтобы показывать состояние ваших жалоб и запросов\"*向你显示举报和请求的处理状态\xaa\xb6\x18\xa0\x01\n" +
-	"#to list the cases that await review\x1a_чтобы показывать обращения, ожидающие рассмотрения\"\x18列出待审核的工单Z\x0ekith/actors/pbb\x06proto3"
+	"#to list the cases that await review\x1a_чтобы показывать обращения, ожидающие рассмотрения\"\x18列出待审核的工单Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_cases_cases_proto_rawDescOnce sync.Once

@@ -525,7 +525,7 @@ const file_actors_feature_messaging_catchup_catchup_proto_rawDesc = "" +
 	"\x06others\x18\x02 \x01(\rR\x06others2\xbc\x01\n" +
 	"\aCatchup\x12W\n" +
 	"\x06Missed\x12\x16.kith.v1.MissedRequest\x1a\x17.kith.v1.MissedResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12X\n" +
-	"\bOverview\x12\x1e.kith.v1.MissedOverviewRequest\x1a\x1f.kith.v1.MissedOverviewResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\bOverview\x12\x1e.kith.v1.MissedOverviewRequest\x1a\x1f.kith.v1.MissedOverviewResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_catchup_catchup_proto_rawDescOnce sync.Once

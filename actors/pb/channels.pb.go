@@ -855,7 +855,7 @@ const file_actors_feature_chats_channels_channels_proto_rawDesc = "" +
 	"\x06Create\x12\x1d.kith.v1.CreateChannelRequest\x1a\x1e.kith.v1.CreateChannelResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12g\n" +
 	"\x06Change\x12\x1d.kith.v1.ChangeChannelRequest\x1a\x1e.kith.v1.ChangeChannelResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12N\n" +
 	"\x04View\x12\x14.kith.v1.ViewRequest\x1a\x15.kith.v1.ViewResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12T\n" +
-	"\x05Views\x12\x15.kith.v1.ViewsRequest\x1a\x16.kith.v1.ViewsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05Views\x12\x15.kith.v1.ViewsRequest\x1a\x16.kith.v1.ViewsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_channels_channels_proto_rawDescOnce sync.Once

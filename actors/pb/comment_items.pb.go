@@ -491,7 +491,7 @@ const file_actors_feature_community_comments_comment_items_proto_rawDesc = "" +
 	"\areplies\x18\x02 \x01(\rR\areplies\x12\x14\n" +
 	"\x05likes\x18\x03 \x01(\rR\x05likes\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\x12\x18\n" +
-	"\awidened\x18\x05 \x01(\rR\awidened:H\x9a\xb5\x18D\b\x81\x03\x1a6to list comments and their replies by time or by likes0\x03@\x01J\x01\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\awidened\x18\x05 \x01(\rR\awidened:H\x9a\xb5\x18D\b\x81\x03\x1a6to list comments and their replies by time or by likes0\x03@\x01J\x01\x01X\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_comments_comment_items_proto_rawDescOnce sync.Once

@@ -1701,8 +1701,8 @@ const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\x0eRetractNotices\x12\x1e.kith.v1.RetractNoticesRequest\x1a\x1f.kith.v1.RetractNoticesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12k\n" +
-	"\x12RetractNoticesPage\x12\".kith.v1.RetractNoticesPageRequest\x1a#.kith.v1.RetractNoticesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01Br\xaa\xb6\x18^\n" +
-	"\x0ftitle of thread\x12\x12Comments on a post\x1a&Комментарии к записи\"\x0f帖子的评论Z\x0ekith/actors/pbb\x06proto3"
+	"\x12RetractNoticesPage\x12\".kith.v1.RetractNoticesPageRequest\x1a#.kith.v1.RetractNoticesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01Bz\xaa\xb6\x18^\n" +
+	"\x0ftitle of thread\x12\x12Comments on a post\x1a&Комментарии к записи\"\x0f帖子的评论Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_comments_comments_proto_rawDescOnce sync.Once

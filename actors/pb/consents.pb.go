@@ -786,7 +786,7 @@ const file_actors_feature_identity_consents_consents_proto_rawDesc = "" +
 	"\x04Give\x12\x1b.kith.v1.GiveConsentRequest\x1a\x1c.kith.v1.GiveConsentResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\xc8\x01\x01\x12a\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawConsentRequest\x1a .kith.v1.WithdrawConsentResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01P\x01\xc8\x01\x01\xe0\x01\x01\x12R\n" +
 	"\x04List\x12\x1c.kith.v1.ListConsentsRequest\x1a\x1d.kith.v1.ListConsentsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Y\n" +
-	"\aHistory\x12\x1e.kith.v1.ConsentHistoryRequest\x1a\x1f.kith.v1.ConsentHistoryResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\aHistory\x12\x1e.kith.v1.ConsentHistoryRequest\x1a\x1f.kith.v1.ConsentHistoryResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_consents_consents_proto_rawDescOnce sync.Once

@@ -2260,8 +2260,8 @@ const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"NumberLost\x12\x1a.kith.v1.NumberLostRequest\x1a\x1b.kith.v1.NumberLostResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
 	"\n" +
-	"OwnsNumber\x12\x1a.kith.v1.OwnsNumberRequest\x1a\x1b.kith.v1.OwnsNumberResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\xd7\x02\xaa\xb6\x18\xc2\x02\n" +
-	"Tto suggest whom to invite, by counting the address books that contain a phone number\x1a\x99\x01чтобы подсказывать, кого пригласить, по числу адресных книг с этим номером телефона\"N用于统计包含某个电话号码的通讯录数量，以建议邀请对象Z\x0ekith/actors/pbb\x06proto3"
+	"OwnsNumber\x12\x1a.kith.v1.OwnsNumberRequest\x1a\x1b.kith.v1.OwnsNumberResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\xdf\x02\xaa\xb6\x18\xc2\x02\n" +
+	"Tto suggest whom to invite, by counting the address books that contain a phone number\x1a\x99\x01чтобы подсказывать, кого пригласить, по числу адресных книг с этим номером телефона\"N用于统计包含某个电话号码的通讯录数量，以建议邀请对象Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_contacts_contacts_proto_rawDescOnce sync.Once

@@ -191,7 +191,7 @@ const (
 	Right_SEND_VOICE       Right_Kind = 4
 	Right_SEND_FILES       Right_Kind = 5
 	Right_SEND_POLLS       Right_Kind = 6
-	Right_SEND_LINKS       Right_Kind = 7
+	Right_SEND_LINKS       Right_Kind = 7 // Links in plain text are detected heuristically, so "shop dot com" gets through.
 	Right_REACT            Right_Kind = 8 // Denying this right also prevents voting in polls.
 	Right_COMMENT          Right_Kind = 9 // Comment on posts.
 	Right_INVITE           Right_Kind = 10
@@ -2474,12 +2474,12 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\aINVITED\x10\x01\x12\b\n" +
 	"\x04OPEN\x10\x02\x12\x0e\n" +
 	"\n" +
-	"BY_REQUEST\x10\x03B\x8b\x04\xa0\xb6\x18\x01\xaa\xb6\x18N\n" +
+	"BY_REQUEST\x10\x03B\x93\x04\xa0\xb6\x18\x01\xaa\xb6\x18N\n" +
 	"\x0ehidden through\x1a\"история очищена до\"\x18聊天记录已清空至\xaa\xb6\x184\n" +
 	"\fchat deleted\x1a\x13чат удалён\"\x0f聊天已删除\xaa\xb6\x18G\n" +
 	"\flast sent at\x1a#последняя отправка\"\x12上次发送时间\xaa\xb6\x18B\n" +
 	"\vmax members\x1a%максимум участников\"\f成员上限\xaa\xb6\x18\xd7\x01\n" +
-	"0to keep an app’s details about a group or room\x1aeчтобы хранить сведения приложения о группе или комнате\"<用于保存应用为群组或聊天室设置的详细信息Z\x0ekith/actors/pbb\x06proto3"
+	"0to keep an app’s details about a group or room\x1aeчтобы хранить сведения приложения о группе или комнате\"<用于保存应用为群组或聊天室设置的详细信息Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_conversation_proto_rawDescOnce sync.Once

@@ -1850,7 +1850,7 @@ const file_actors_feature_identity_signin_credentials_proto_rawDesc = "" +
 	"\vStopReclaim\x12\x1b.kith.v1.StopReclaimRequest\x1a\x1c.kith.v1.StopReclaimResponse\"\x0e\x8a\xb5\x18\n" +
 	"@\x01H\x01P\x01`\x01x\x06\x12[\n" +
 	"\bFindUser\x12!.kith.v1.FindUserByAddressRequest\x1a\".kith.v1.FindUserByAddressResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12Q\n" +
-	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_signin_credentials_proto_rawDescOnce sync.Once

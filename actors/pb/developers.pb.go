@@ -937,7 +937,7 @@ const file_actors_feature_platform_apps_developers_proto_rawDesc = "" +
 	"\fStoreBilling\x12\x1f.kith.v1.StoreAppBillingRequest\x1a .kith.v1.StoreAppBillingResponse\"\x12\x8a\xb5\x18\x0e\b\x01\x12\x04user(\x010\x01@\x01\x12G\n" +
 	"\x04Poll\x12\x18.kith.v1.PollAppsRequest\x1a\x19.kith.v1.PollAppsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12j\n" +
-	"\rQueueDeletion\x12 .kith.v1.QueueAppDeletionRequest\x1a!.kith.v1.QueueAppDeletionResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06number(\x010\x01@\x01B\xe2\x05\xaa\xb6\x18\xfb\x01\n" +
+	"\rQueueDeletion\x12 .kith.v1.QueueAppDeletionRequest\x1a!.kith.v1.QueueAppDeletionResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06number(\x010\x01@\x01B\xea\x05\xaa\xb6\x18\xfb\x01\n" +
 	"6to contact you about your apps, if you are a developer\x1a\x85\x01чтобы связываться с вами по поводу ваших приложений, если вы разработчик\"9如果你是开发者，用于就你的应用与你联系\xaa\xb6\x18\x8c\x02\n" +
 	"4to manage and bill your apps, if you are a developer\x1a\x98\x01чтобы управлять вашими приложениями и принимать оплату за них, если вы разработчик\"9如果你是开发者，用于管理你的应用并计费\xaa\xb6\x18.\n" +
 	"\tdeveloper\x1a\x16разработчик\"\t开发者\xaa\xb6\x18#\n" +
@@ -945,7 +945,7 @@ const file_actors_feature_platform_apps_developers_proto_rawDesc = "" +
 	"\x04apps\x1a\x14приложения\"\x06应用\xaa\xb6\x18\x1e\n" +
 	"\x06tenant\x1a\fтенант\"\x06租户\xaa\xb6\x18\x1a\n" +
 	"\x04plan\x1a\n" +
-	"тариф\"\x06套餐Z\x0ekith/actors/pbb\x06proto3"
+	"тариф\"\x06套餐Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_apps_developers_proto_rawDescOnce sync.Once

@@ -1600,9 +1600,9 @@ const file_actors_feature_identity_devices_devices_proto_rawDesc = "" +
 	"\x04List\x12\x1b.kith.v1.ListDevicesRequest\x1a\x1c.kith.v1.ListDevicesResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x03\x90\x02\x01\x12Z\n" +
 	"\aSignOut\x12\x1d.kith.v1.SignOutDeviceRequest\x1a\x1e.kith.v1.SignOutDeviceResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12Z\n" +
-	"\fRequirements\x12\x1c.kith.v1.RequirementsRequest\x1a\x1d.kith.v1.RequirementsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B3\xa0\xb6\x18\x01\xaa\xb6\x18\x1b\n" +
+	"\fRequirements\x12\x1c.kith.v1.RequirementsRequest\x1a\x1d.kith.v1.RequirementsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B;\xa0\xb6\x18\x01\xaa\xb6\x18\x1b\n" +
 	"\x05token\x1a\n" +
-	"токен\"\x06令牌Z\x0ekith/actors/pbb\x06proto3"
+	"токен\"\x06令牌Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_devices_devices_proto_rawDescOnce sync.Once

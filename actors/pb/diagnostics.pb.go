@@ -715,7 +715,7 @@ const file_actors_feature_identity_diagnostics_diagnostics_proto_rawDesc = "" +
 	"\x05Check\x12 .kith.v1.CheckDiagnosticsRequest\x1a!.kith.v1.CheckDiagnosticsResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\x06Record\x12!.kith.v1.RecordDiagnosticsRequest\x1a\".kith.v1.RecordDiagnosticsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12\\\n" +
-	"\x06Totals\x12 .kith.v1.DiagnosticTotalsRequest\x1a!.kith.v1.DiagnosticTotalsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Totals\x12 .kith.v1.DiagnosticTotalsRequest\x1a!.kith.v1.DiagnosticTotalsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescOnce sync.Once

@@ -2783,7 +2783,7 @@ const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"SyncHidden\x12\x1a.kith.v1.SyncHiddenRequest\x1a\x1b.kith.v1.SyncHiddenResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\aMention\x12\x1d.kith.v1.DialogMentionRequest\x1a\x1e.kith.v1.DialogMentionResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_dialogs_dialogs_proto_rawDescOnce sync.Once

@@ -1552,9 +1552,9 @@ const file_actors_feature_platform_directory_directory_proto_rawDesc = "" +
 	"\x14DescribeConversation\x12$.kith.v1.DescribeConversationRequest\x1a\x1b.kith.v1.ListedConversation\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12o\n" +
 	"\x11ScanConversations\x12!.kith.v1.ScanConversationsRequest\x1a\".kith.v1.ScanConversationsResponse\"\x13\x8a\xb5\x18\f\b\x02\x12\x04from(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\aReserve\x12\x1c.kith.v1.ReserveQuotaRequest\x1a\x1d.kith.v1.ReserveQuotaResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Q\n" +
-	"\x06Settle\x12\x1b.kith.v1.SettleQuotaRequest\x1a\x1c.kith.v1.SettleQuotaResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xe3\x02\xaa\xb6\x18\xcf\x01\n" +
+	"\x06Settle\x12\x1b.kith.v1.SettleQuotaRequest\x1a\x1c.kith.v1.SettleQuotaResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xeb\x02\xaa\xb6\x18\xcf\x01\n" +
 	"+to list the app’s users, groups and rooms\x1anчтобы вести список пользователей, групп и комнат приложения\"0用于列出应用的用户、群组和聊天室\xaa\xb6\x18{\n" +
-	"\x1dto enforce the app’s quotas\x1a=чтобы соблюдать квоты приложения\"\x1b用于执行应用的配额Z\x0ekith/actors/pbb\x06proto3"
+	"\x1dto enforce the app’s quotas\x1a=чтобы соблюдать квоты приложения\"\x1b用于执行应用的配额Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_directory_directory_proto_rawDescOnce sync.Once

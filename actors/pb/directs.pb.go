@@ -1231,7 +1231,7 @@ const file_actors_feature_chats_directs_directs_proto_rawDesc = "" +
 	"\x06Review\x12\x1d.kith.v1.ReviewDirectsRequest\x1a\x1e.kith.v1.ReviewDirectsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
 	"\rCloseForMinor\x12\x1d.kith.v1.CloseForMinorRequest\x1a\x1e.kith.v1.CloseForMinorResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_directs_directs_proto_rawDescOnce sync.Once

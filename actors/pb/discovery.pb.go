@@ -2737,7 +2737,7 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\x04Show\x12\x1e.kith.v1.ShowDiscoveredRequest\x1a\x16.kith.v1.DiscoveryItem\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\bShowPage\x12\".kith.v1.ShowDiscoveredPageRequest\x1a\x16.kith.v1.DiscoveryItem\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x0fReviewRelations\x12\x1f.kith.v1.ReviewRelationsRequest\x1a .kith.v1.ReviewRelationsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12W\n" +
-	"\x06Review\x12\x1e.kith.v1.ReviewListingsRequest\x1a\x1f.kith.v1.ReviewListingsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Review\x12\x1e.kith.v1.ReviewListingsRequest\x1a\x1f.kith.v1.ReviewListingsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_discovery_discovery_proto_rawDescOnce sync.Once

@@ -1867,7 +1867,7 @@ const file_actors_feature_location_encounters_encounters_proto_rawDesc = "" +
 	"\vReceiveWave\x12\x1b.kith.v1.ReceiveWaveRequest\x1a\x1c.kith.v1.ReceiveWaveResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12c\n" +
 	"\n" +
-	"DeletePage\x12\".kith.v1.DeleteMeetingsPageRequest\x1a#.kith.v1.DeleteMeetingsPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"DeletePage\x12\".kith.v1.DeleteMeetingsPageRequest\x1a#.kith.v1.DeleteMeetingsPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_location_encounters_encounters_proto_rawDescOnce sync.Once

@@ -916,7 +916,7 @@ type EncryptedFile struct {
 	Key             []byte                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                                              // See OwnFile.
 	Object          string                 `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`                                        // The name of the object, if Files.ReplaceObject has changed it.
 	ReservedObject  string                 `protobuf:"bytes,10,opt,name=reserved_object,json=reservedObject,proto3" json:"reserved_object,omitempty"` // The name reserved for an encrypted copy. See Files.ReplaceObject.
-	Uploader        uint64                 `protobuf:"varint,11,opt,name=uploader,proto3" json:"uploader,omitempty"`                                  // A user's number. Version 1.0 did not record it.
+	Uploader        uint64                 `protobuf:"varint,11,opt,name=uploader,proto3" json:"uploader,omitempty"`                                  // A user's number. Zero in rows that predate this field.
 	Counted         bool                   `protobuf:"varint,12,opt,name=counted,proto3" json:"counted,omitempty"`                                    // See OwnFile.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1175,9 +1175,9 @@ const file_actors_feature_messaging_files_encrypted_files_proto_rawDesc = "" +
 	"\x06Locate\x12#.kith.v1.LocateEncryptedFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12k\n" +
 	"\x06Remove\x12#.kith.v1.RemoveEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\x05shard(\x010\x01@\x01\xe0\x01\x01\x12Z\n" +
 	"\x06Review\x12$.kith.v1.ReviewEncryptedFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
-	"\x06Expire\x12#.kith.v1.ExpireEncryptedFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x95\x02\xaa\xb6\x18\xaa\x01\n" +
+	"\x06Expire\x12#.kith.v1.ExpireEncryptedFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x9d\x02\xaa\xb6\x18\xaa\x01\n" +
 	"-to deliver the attachments of encrypted chats\x1aVчтобы доставлять вложения зашифрованных чатов\"!用于传递加密聊天的附件\xaa\xb6\x18R\n" +
-	"\x15encrypted attachments\x1a+зашифрованные вложения\"\f加密附件Z\x0ekith/actors/pbb\x06proto3"
+	"\x15encrypted attachments\x1a+зашифрованные вложения\"\f加密附件Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_files_encrypted_files_proto_rawDescOnce sync.Once

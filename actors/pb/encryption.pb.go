@@ -899,9 +899,9 @@ const file_actors_feature_e2ee_encryption_encryption_proto_rawDesc = "" +
 	"\n" +
 	"Recipients\x12\x1d.kith.v1.KeyRecipientsRequest\x1a\x1e.kith.v1.KeyRecipientsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\fSetAddresses\x12\x1c.kith.v1.SetAddressesRequest\x1a\x1d.kith.v1.SetAddressesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
-	"\x05Erase\x12\x1f.kith.v1.EraseCiphertextRequest\x1a .kith.v1.EraseCiphertextResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\xb6\x02\xa0\xb6\x18\x01\xaa\xb6\x18\xc0\x01\n" +
+	"\x05Erase\x12\x1f.kith.v1.EraseCiphertextRequest\x1a .kith.v1.EraseCiphertextResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\xbe\x02\xa0\xb6\x18\x01\xaa\xb6\x18\xc0\x01\n" +
 	"3to erase encrypted messages once they are delivered\x1acчтобы стирать зашифрованные сообщения после доставки\"$在加密消息送达后将其清除\xaa\xb6\x18Y\n" +
-	"\tencrypted\x12\x14end-to-end encrypted\x1a%сквозное шифрование\"\x0f端到端加密Z\x0ekith/actors/pbb\x06proto3"
+	"\tencrypted\x12\x14end-to-end encrypted\x1a%сквозное шифрование\"\x0f端到端加密Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_e2ee_encryption_encryption_proto_rawDescOnce sync.Once

@@ -737,7 +737,7 @@ const file_actors_feature_identity_accounts_export_proto_rawDesc = "" +
 	"\tdevice_id\x18\x04 \x01(\tR\bdeviceId\x12\x18\n" +
 	"\astopped\x18\x05 \x01(\bR\astopped:l\x9a\xb5\x18h\b\x88\x02\x1aMto make sure only you can download your data export, and to let you cancel it*\aaccount0\x01@\x01X\x01r\x05until\"\x81\x01\n" +
 	"\x0eOperatorExport\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:_\x9a\xb5\x18[\b\x89\x02\x1a2to notify you that the operator exported your data*\aaccount0\x01@\x01X\x01b\x0frecovery_windowr\x02atB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x02at\x18\x01 \x01(\x03R\x02at:_\x9a\xb5\x18[\b\x89\x02\x1a2to notify you that the operator exported your data*\aaccount0\x01@\x01X\x01b\x0frecovery_windowr\x02atB\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_accounts_export_proto_rawDescOnce sync.Once

@@ -582,7 +582,7 @@ const file_actors_feature_community_feed_feed_proto_rawDesc = "" +
 	"\x04List\x12\x18.kith.v1.ListFeedRequest\x1a\x19.kith.v1.ListFeedResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xb0\x01\x01\x90\x02\x01\x12[\n" +
 	"\x04Head\x12\x18.kith.v1.FeedHeadRequest\x1a\x19.kith.v1.FeedHeadResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\x04Walk\x12\x18.kith.v1.FeedWalkRequest\x1a\x19.kith.v1.FeedWalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
-	"\x06Rights\x12\x1a.kith.v1.FeedRightsRequest\x1a\x12.kith.v1.FeedPlace\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Rights\x12\x1a.kith.v1.FeedRightsRequest\x1a\x12.kith.v1.FeedPlace\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_feed_feed_proto_rawDescOnce sync.Once

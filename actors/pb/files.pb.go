@@ -696,6 +696,9 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 //   - `case_id` for a file in a case's evidence or attachments
 //   - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
 //   - nothing else for the caller's own file or a sticker in a pack
+//
+// The web client hides a stranger's profile photo while their request is pending. After the request is declined or
+// withdrawn, the photo appears on the next visit, as it would for any stranger.
 type FilePlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Ref            string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -5118,7 +5121,7 @@ type OwnFile struct {
 	Covers   uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // How many of the references in `uses` are tribe covers.
 	// The random key that encrypts the upload and its object at rest. Empty if they are stored as plaintext.
 	Key []byte `protobuf:"bytes,15,opt,name=key,proto3" json:"key,omitempty"`
-	// Whether the unfinished upload counts toward the tenant's storage. Version 1.0 did not count uploads.
+	// Whether the unfinished upload counts toward the tenant's storage. Review sets it in older rows.
 	Counted       bool   `protobuf:"varint,16,opt,name=counted,proto3" json:"counted,omitempty"`
 	Lent          uint32 `protobuf:"varint,17,opt,name=lent,proto3" json:"lent,omitempty"` // How many of the references in `uses` are other users' messages.
 	unknownFields protoimpl.UnknownFields
@@ -5657,7 +5660,7 @@ type EvidenceFile struct {
 	Entries       uint32                 `protobuf:"varint,1,opt,name=entries,proto3" json:"entries,omitempty"` // The number of the case's entries that contain the file.
 	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`  // See OwnFile. Empty until the blob index has counted the reference.
 	Metadata      *FileMetadata          `protobuf:"bytes,3,opt,name=metadata,proto3" json:"metadata,omitempty"`
-	Account       uint64                 `protobuf:"varint,4,opt,name=account,proto3" json:"account,omitempty"` // The number of the user who is charged for the file. Zero for evidence from version 1.0.
+	Account       uint64                 `protobuf:"varint,4,opt,name=account,proto3" json:"account,omitempty"` // The number of the user who is charged for the file. Zero in rows that predate this field.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6342,9 +6345,9 @@ const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\rReplaceObject\x12\x1d.kith.v1.ReplaceObjectRequest\x1a\x1e.kith.v1.ReplaceObjectResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12k\n" +
 	"\x11ReplacePartObject\x12!.kith.v1.ReplacePartObjectRequest\x1a\x1e.kith.v1.ReplaceObjectResponse\"\x13\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x12Q\n" +
 	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xe4\x04\xaa\xb6\x18\x9b\x02\n" +
+	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xec\x04\xaa\xb6\x18\x9b\x02\n" +
 	"Dto keep reported files as evidence, even if their owner deletes them\x1a\x8e\x01чтобы хранить файлы из жалоб как доказательства, даже если владелец их удалит\"B将被举报的文件留作证据，即使所有者已将其删除\xaa\xb6\x18\xaf\x02\n" +
-	"Rto keep a file in other people’s chats after its uploader’s account is deleted\x1a\x91\x01чтобы файл остался в чужих чатах после удаления аккаунта того, кто его загрузил\"E用于在上传者的账号删除后，保留他人聊天中的文件Z\x0ekith/actors/pbb\x06proto3"
+	"Rto keep a file in other people’s chats after its uploader’s account is deleted\x1a\x91\x01чтобы файл остался в чужих чатах после удаления аккаунта того, кто его загрузил\"E用于在上传者的账号删除后，保留他人聊天中的文件Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_files_files_proto_rawDescOnce sync.Once

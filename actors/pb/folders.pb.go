@@ -976,7 +976,7 @@ const file_actors_feature_chats_folders_folders_proto_rawDesc = "" +
 	"\vChangeChats\x12!.kith.v1.ChangeFolderChatsRequest\x1a\".kith.v1.ChangeFolderChatsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12I\n" +
 	"\x04Move\x12\x1a.kith.v1.MoveFolderRequest\x1a\x1b.kith.v1.MoveFolderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12T\n" +
 	"\x06Delete\x12\x1c.kith.v1.DeleteFolderRequest\x1a\x1d.kith.v1.DeleteFolderResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12N\n" +
-	"\x04List\x12\x1b.kith.v1.ListFoldersRequest\x1a\x1c.kith.v1.ListFoldersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\xba\x05\xaa\xb6\x18 \n" +
+	"\x04List\x12\x1b.kith.v1.ListFoldersRequest\x1a\x1c.kith.v1.ListFoldersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\xc2\x05\xaa\xb6\x18 \n" +
 	"\afolders\x1a\n" +
 	"папки\"\t文件夹\xaa\xb6\x18\x90\x01\n" +
 	"\x1fto sort your chats into folders\x1aGчтобы распределять ваши чаты по папкам\"$用于将你的聊天归入文件夹\xaa\xb6\x18/\n" +
@@ -989,7 +989,7 @@ const file_actors_feature_chats_folders_folders_proto_rawDesc = "" +
 	"assistants\x1a\x14ассистенты\"\x06助手\xaa\xb6\x18X\n" +
 	"\rexclude muted\x1a-исключать чаты без звука\"\x18排除已静音的聊天\xaa\xb6\x18P\n" +
 	"\fexclude read\x1a)исключать прочитанные\"\x15排除已读的聊天\xaa\xb6\x18Q\n" +
-	"\x10exclude archived\x1a#исключать архивные\"\x18排除已归档的聊天Z\x0ekith/actors/pbb\x06proto3"
+	"\x10exclude archived\x1a#исключать архивные\"\x18排除已归档的聊天Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_folders_folders_proto_rawDescOnce sync.Once

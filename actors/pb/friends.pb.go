@@ -592,7 +592,8 @@ type FriendQuestion struct {
 	// The correct answer, at most 100 characters. Set it only for the ANSWER rule. Comparison ignores case
 	// and spaces, and the answer is never returned.
 	Answer string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
-	// An optional image to show with the question: the ref of a file that the caller uploaded.
+	// An optional image to show with the question: the ref of a file that the caller uploaded. It is deleted
+	// with its question, unless it is used elsewhere. Anyone can see an adult's images.
 	Image         string `protobuf:"bytes,3,opt,name=image,proto3" json:"image,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2709,7 +2710,7 @@ const file_actors_feature_users_friends_friends_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
 	"\x06Review\x12\x1d.kith.v1.ReviewFriendsRequest\x1a\x1e.kith.v1.ReviewFriendsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
 	"\rExpireRequest\x12\x1c.kith.v1.ExpireFriendRequest\x1a\x1d.kith.v1.ExpireFriendResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_friends_friends_proto_rawDescOnce sync.Once

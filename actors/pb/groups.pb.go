@@ -1331,7 +1331,8 @@ func (x *InviteRequest) GetVia() uint64 {
 }
 
 // InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
-// result does not reveal who is subscribed, has left or is banned.
+// result does not reveal who is subscribed, has left or is banned. Otherwise, `refused` reveals that a user is
+// banned.
 type InviteResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Users who are now members, including existing members.
@@ -3190,7 +3191,7 @@ func (*SetRoleResponse) Descriptor() ([]byte, []int) {
 }
 
 // ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
-// every right that the change grants or removes.
+// every right that the change grants or removes. An admin who restricts a permission to the owner cannot undo that.
 type ChangeGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -3362,8 +3363,7 @@ func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
-// DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
-// to the history that they could see before.
+// DissolveRequest deletes a conversation immediately and permanently.
 type DissolveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -4600,7 +4600,8 @@ func (x *GroupChanged) GetMaxMembers() uint32 {
 }
 
 // GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
-// the new photo.
+// the new photo. A photo is deleted when it is replaced, and when the chat is dissolved or its last member leaves.
+// A removed member who knows its ref can download it until then.
 type GroupPhotoChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -5597,7 +5598,7 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\vRemoveMinor\x12\x1b.kith.v1.RemoveMinorRequest\x1a\x1c.kith.v1.RemoveMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12D\n" +
 	"\x05Evict\x12\x15.kith.v1.EvictRequest\x1a\x16.kith.v1.EvictResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
 	"\aDisband\x12\x17.kith.v1.DisbandRequest\x1a\x18.kith.v1.DisbandResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
-	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_groups_groups_proto_rawDescOnce sync.Once

@@ -1517,7 +1517,7 @@ const file_actors_feature_identity_guardians_guardians_proto_rawDesc = "" +
 	"\tStoreCode\x12!.kith.v1.StoreGuardianCodeRequest\x1a\".kith.v1.StoreGuardianCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04code(\x01@\x01\x12^\n" +
 	"\x05Check\x12\x1d.kith.v1.CheckGuardianRequest\x1a\x1e.kith.v1.CheckGuardianResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12]\n" +
 	"\vSetGuardian\x12\x1b.kith.v1.SetGuardianRequest\x1a\x1c.kith.v1.SetGuardianResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x12Q\n" +
-	"\aSetWard\x12\x17.kith.v1.SetWardRequest\x1a\x18.kith.v1.SetWardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aSetWard\x12\x17.kith.v1.SetWardRequest\x1a\x18.kith.v1.SetWardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_guardians_guardians_proto_rawDescOnce sync.Once

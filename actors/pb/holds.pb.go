@@ -73,7 +73,9 @@ func (DataCopy_State) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// A HoldScope selects the messages and attachments of a copy. Account data is always included.
+// A HoldScope selects the messages and attachments of a copy. Account data is always included. That covers devices,
+// contacts and the names of chats and files. A tribe includes its comments. Dates do not filter a chat's other
+// records, such as reactions.
 type HoldScope struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"` // Up to 100, each with its threads. Empty means all of the user's conversations.
@@ -135,6 +137,10 @@ func (x *HoldScope) GetUntil() int64 {
 }
 
 // A DataCopy is a user's data export, stored in a case. Download it from GET /v1/cases/<case_id>/copies/<id>.
+//
+// If the server stops or file storage is down, writing starts over, at intervals of up to 15 minutes, and the server
+// logs each failure. The audit log records each download as "case.download" before it starts. The server aborts the
+// download of a corrupt copy.
 type DataCopy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // The seq of the decision that created it.
@@ -1228,9 +1234,9 @@ const file_actors_feature_moderation_rights_holds_proto_rawDesc = "" +
 	"\bDownload\x12 .kith.v1.DownloadDataCopyRequest\x1a!.kith.v1.DownloadDataCopyResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12d\n" +
 	"\aPending\x12\x1f.kith.v1.DataCopyPendingRequest\x1a .kith.v1.DataCopyPendingResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\tSetNotice\x12#.kith.v1.SetDisclosureNoticeRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12K\n" +
-	"\x04Link\x12\x1d.kith.v1.LinkLegalCaseRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xc0\x04\xaa\xb6\x18\xe6\x02\n" +
+	"\x04Link\x12\x1d.kith.v1.LinkLegalCaseRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xc8\x04\xaa\xb6\x18\xe6\x02\n" +
 	"]to keep a copy of data for a legal order or a written request, even if the account is deleted\x1a\xba\x01чтобы хранить копию данных по законному требованию или письменному запросу, даже если аккаунт удалён\"H依法律命令或书面请求保存数据副本，即使账号已注销\xaa\xb6\x18\xc0\x01\n" +
-	"0This copy is limited to selected chats or dates.\x1a]Эта копия ограничена выбранными чатами или датами.\"-此副本仅包含选定的聊天或日期。Z\x0ekith/actors/pbb\x06proto3"
+	"0This copy is limited to selected chats or dates.\x1a]Эта копия ограничена выбранными чатами или датами.\"-此副本仅包含选定的聊天或日期。Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_rights_holds_proto_rawDescOnce sync.Once

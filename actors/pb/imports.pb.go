@@ -2489,10 +2489,10 @@ const file_actors_feature_messaging_imports_imports_proto_rawDesc = "" +
 	"\tCheckRoot\x12!.kith.v1.CheckImportedRootRequest\x1a\".kith.v1.CheckImportedRootResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12^\n" +
 	"\tAddAuthor\x12!.kith.v1.AddImportedAuthorRequest\x1a\".kith.v1.AddImportedAuthorResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12i\n" +
-	"\fUpdateAuthor\x12$.kith.v1.UpdateImportedAuthorRequest\x1a%.kith.v1.UpdateImportedAuthorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x87\x05\xaa\xb6\x18\xaf\x01\n" +
+	"\fUpdateAuthor\x12$.kith.v1.UpdateImportedAuthorRequest\x1a%.kith.v1.UpdateImportedAuthorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x8f\x05\xaa\xb6\x18\xaf\x01\n" +
 	" to import each message only once\x1abчтобы импортировать каждое сообщение только один раз\"'用于确保每条消息只导入一次\xaa\xb6\x18\xac\x01\n" +
 	"%to show who wrote an imported message\x1a`чтобы показывать автора импортированного сообщения\"!用于显示导入消息的作者\xaa\xb6\x18\x8d\x02\n" +
-	"Ato let a chat’s owner confirm which imported messages are yours\x1a\x89\x01чтобы владелец чата мог подтвердить, какие импортированные сообщения ваши\"<用于让聊天所有者确认哪些导入的消息属于你Z\x0ekith/actors/pbb\x06proto3"
+	"Ato let a chat’s owner confirm which imported messages are yours\x1a\x89\x01чтобы владелец чата мог подтвердить, какие импортированные сообщения ваши\"<用于让聊天所有者确认哪些导入的消息属于你Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_imports_imports_proto_rawDescOnce sync.Once

@@ -1706,12 +1706,12 @@ const file_actors_feature_automation_inline_inline_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12X\n" +
 	"\x06Locate\x12#.kith.v1.LocateInlineMessageRequest\x1a\x1a.kith.v1.SentInlineMessage\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12e\n" +
 	"\x04Read\x12!.kith.v1.ReadInlineMessageRequest\x1a\x1a.kith.v1.SentInlineMessage\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
-	"\x04Edit\x12!.kith.v1.EditInlineMessageRequest\x1a\x15.kith.v1.EditResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x01B\xaf\x04\xaa\xb6\x18\xac\x02\n" +
+	"\x04Edit\x12!.kith.v1.EditInlineMessageRequest\x1a\x15.kith.v1.EditResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x01B\xb7\x04\xaa\xb6\x18\xac\x02\n" +
 	"Tto remember which inline bots you allowed, and to suggest the ones that you use most\x1a\x86\x01чтобы помнить, каких инлайн-ботов вы разрешили, и предлагать самых частых\"K用于记住你允许的内联机器人，并推荐你最常用的机器人\xaa\xb6\x185\n" +
 	"\vinline bots\x1a\x15инлайн-боты\"\x0f内联机器人\xaa\xb6\x18\x18\n" +
 	"\x03bot\x1a\x06бот\"\t机器人\xaa\xb6\x18M\n" +
 	"\fusage rating\x1a)рейтинг использования\"\x12使用频率评分\xaa\xb6\x18D\n" +
-	"\brated at\x1a*время расчёта рейтинга\"\f评分时间Z\x0ekith/actors/pbb\x06proto3"
+	"\brated at\x1a*время расчёта рейтинга\"\f评分时间Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_inline_inline_proto_rawDescOnce sync.Once

@@ -443,7 +443,7 @@ const file_actors_feature_location_nearby_interests_proto_rawDesc = "" +
 	"\tInterests\x12O\n" +
 	"\x03Set\x12\x1c.kith.v1.SetInterestsRequest\x1a\x1d.kith.v1.SetInterestsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12Z\n" +
 	"\x05Pause\x12\x1e.kith.v1.PauseInterestsRequest\x1a\x1f.kith.v1.PauseInterestsResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12O\n" +
-	"\x03Get\x12\x1c.kith.v1.GetInterestsRequest\x1a\x1d.kith.v1.GetInterestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x03Get\x12\x1c.kith.v1.GetInterestsRequest\x1a\x1d.kith.v1.GetInterestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_location_nearby_interests_proto_rawDescOnce sync.Once

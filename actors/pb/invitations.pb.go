@@ -1238,14 +1238,14 @@ const file_actors_feature_identity_invitations_invitations_proto_rawDesc = "" +
 	"\x06Revoke\x12'.kith.v1.RevokeOneTimeInvitationRequest\x1a(.kith.v1.RevokeOneTimeInvitationResponse\"\x0f\x8a\xb5\x18\v\b\x04(\x010\x01@\x02\xe0\x01\x01\x12\\\n" +
 	"\x04Find\x12%.kith.v1.FindOneTimeInvitationRequest\x1a\x1e.kith.v1.OneTimeInvitationItem\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x02\x90\x02\x01\x12^\n" +
 	"\x03Use\x12$.kith.v1.UseOneTimeInvitationRequest\x1a%.kith.v1.UseOneTimeInvitationResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x04(\x01@\x02B\x9b\x03\xaa\xb6\x18\x96\x01\n" +
+	"\x8a\xb5\x18\x06\b\x04(\x01@\x02B\xa3\x03\xaa\xb6\x18\x96\x01\n" +
 	"%to show the operator who invited whom\x1aJчтобы оператор видел, кто кого пригласил\"!让运营者了解谁邀请了谁\xaa\xb6\x18U\n" +
 	"\x13sign up invitations\x1a0приглашения к регистрации\"\f注册邀请\xaa\xb6\x18\x1e\n" +
 	"\x06entity\x1a\fобъект\"\x06实体\xaa\xb6\x18;\n" +
 	"\n" +
 	"invited me\x1a\x1fпригласил(а) меня\"\f邀请了我\xaa\xb6\x182\n" +
 	"\n" +
-	"invited by\x1a\x19кто пригласил\"\t邀请人Z\x0ekith/actors/pbb\x06proto3"
+	"invited by\x1a\x19кто пригласил\"\t邀请人Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_invitations_invitations_proto_rawDescOnce sync.Once

@@ -1535,7 +1535,7 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x06params\x18\x04 \x03(\v2\x18.kith.v1.ErrorInfo.ParamR\x06params\x1a1\n" +
 	"\x05Param\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05valueB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05valueB\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_kernel_proto_rawDescOnce sync.Once

@@ -2709,7 +2709,7 @@ const file_actors_feature_e2ee_keys_keys_proto_rawDesc = "" +
 	"\x04Read\x12\x1b.kith.v1.ReadMailboxRequest\x1a\x1c.kith.v1.ReadMailboxResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01\x80\x01\x80\x02\x90\x02\x01\x12M\n" +
 	"\x03Ack\x12\x1a.kith.v1.AckMailboxRequest\x1a\x1b.kith.v1.AckMailboxResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12N\n" +
 	"\x04Pass\x12\x1b.kith.v1.MailboxPassRequest\x1a\x1c.kith.v1.MailboxPassResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
-	"\aDeliver\x12 .kith.v1.DeliverEnvelopesRequest\x1a!.kith.v1.DeliverEnvelopesResponse\"\x16\x8a\xb5\x18\x12\b\x01\x12\auser_id(\x01@\x01\x88\x01\x01B\xa8\n" +
+	"\aDeliver\x12 .kith.v1.DeliverEnvelopesRequest\x1a!.kith.v1.DeliverEnvelopesResponse\"\x16\x8a\xb5\x18\x12\b\x01\x12\auser_id(\x01@\x01\x88\x01\x01B\xb0\n" +
 	"\xaa\xb6\x18\xee\x01\n" +
 	"4to let others verify your devices in encrypted chats\x1a\x86\x01чтобы собеседники могли проверять ваши устройства в зашифрованных чатах\"-让他人在加密聊天中验证你的设备\xaa\xb6\x18\xd0\x01\n" +
 	"/to let others encrypt messages for your devices\x1awчтобы собеседники могли шифровать сообщения для ваших устройств\"$让他人为你的设备加密消息\xaa\xb6\x18\xc4\x01\n" +
@@ -2721,7 +2721,7 @@ const file_actors_feature_e2ee_keys_keys_proto_rawDesc = "" +
 	"\x10user signing key\x1aJоткрытый ключ для подписи пользователей\"\x12用户签名公钥\xaa\xb6\x18M\n" +
 	"\vdevice keys\x1a0открытые ключи устройства\"\f设备公钥\xaa\xb6\x18N\n" +
 	"\fpublished at\x1a*дата публикации ключей\"\x12密钥发布日期\xaa\xb6\x18s\n" +
-	"\x11identity replaced\x12\x15encryption keys reset\x1a0ключи шифрования сброшены\"\x15加密密钥已重置Z\x0ekith/actors/pbb\x06proto3"
+	"\x11identity replaced\x12\x15encryption keys reset\x1a0ключи шифрования сброшены\"\x15加密密钥已重置Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_e2ee_keys_keys_proto_rawDescOnce sync.Once

@@ -1202,7 +1202,7 @@ func (x *LiveMoved) GetPoint() *LivePoint {
 
 // CameNear is sent to two users who can see each other's live locations when they come within either
 // user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
-// users have moved closer since the last one.
+// users have moved closer since the last one. The first alert can be up to a minute late.
 type CameNear struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the live location that moved.
@@ -1739,7 +1739,7 @@ const file_actors_feature_location_live_live_proto_rawDesc = "" +
 	"\x03End\x12\x17.kith.v1.EndLiveRequest\x1a\x18.kith.v1.EndLiveResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
 	"\bMayStart\x12\x1c.kith.v1.MayStartLiveRequest\x1a\x1d.kith.v1.MayStartLiveResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12I\n" +
 	"\x04Note\x12\x18.kith.v1.NoteLiveRequest\x1a\x19.kith.v1.NoteLiveResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
-	"\aViewers\x12\x1b.kith.v1.LiveViewersRequest\x1a\x1c.kith.v1.LiveViewersResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aViewers\x12\x1b.kith.v1.LiveViewersRequest\x1a\x1c.kith.v1.LiveViewersResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_location_live_live_proto_rawDescOnce sync.Once

@@ -4750,7 +4750,7 @@ const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"\rRejectReclaim\x12\x1d.kith.v1.RejectReclaimRequest\x1a\x1e.kith.v1.RejectReclaimResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12a\n" +
 	"\x12StartProviderCheck\x12\".kith.v1.StartProviderCheckRequest\x1a\x19.kith.v1.ProviderCheckAck\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02\x12r\n" +
 	"\x12GetProviderSession\x12\".kith.v1.GetProviderSessionRequest\x1a#.kith.v1.GetProviderSessionResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x02\x90\x02\x01\x12i\n" +
-	"\x13FinishProviderCheck\x12#.kith.v1.FinishProviderCheckRequest\x1a\x19.kith.v1.ProviderCheckAck\"\x12\x8a\xb5\x18\x0e\b\x01\x12\x04user(\x010\x01@\x02B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x13FinishProviderCheck\x12#.kith.v1.FinishProviderCheckRequest\x1a\x19.kith.v1.ProviderCheckAck\"\x12\x8a\xb5\x18\x0e\b\x01\x12\x04user(\x010\x01@\x02B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_signin_logins_proto_rawDescOnce sync.Once

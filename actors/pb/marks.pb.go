@@ -303,7 +303,7 @@ const file_actors_feature_users_marks_marks_proto_rawDesc = "" +
 	"\x04SCAM\x10\x03\x12\b\n" +
 	"\x04FAKE\x10\x042f\n" +
 	"\x05Marks\x12]\n" +
-	"\x03Set\x12\x17.kith.v1.SetMarkRequest\x1a\x18.kith.v1.SetMarkResponse\"#\x8a\xb5\x18\x1f\b\x01\x12\auser_id(\x010\x01@\x01p\x05\xd2\x01\tuser.markB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x03Set\x12\x17.kith.v1.SetMarkRequest\x1a\x18.kith.v1.SetMarkResponse\"#\x8a\xb5\x18\x1f\b\x01\x12\auser_id(\x010\x01@\x01p\x05\xd2\x01\tuser.markB\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_marks_marks_proto_rawDescOnce sync.Once

@@ -436,7 +436,7 @@ const file_actors_conversation_markup_proto_rawDesc = "" +
 	"\x0frequest_contact\x18\t \x01(\bH\x00R\x0erequestContact\x12+\n" +
 	"\x10request_location\x18\n" +
 	" \x01(\bH\x00R\x0frequestLocationB\b\n" +
-	"\x06actionB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x06actionB\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_markup_proto_rawDescOnce sync.Once

@@ -21,8 +21,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
-// usernames are always visible, so that users can be told apart.
+// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names are
+// always visible, so that users can be told apart. Friend lists and dates of birth are never shared.
 type PrivacyAction int32
 
 const (
@@ -39,7 +39,8 @@ const (
 	PrivacyAction_FOLLOW         PrivacyAction = 8  // Follow the user's page without a follow request.
 	PrivacyAction_SEE_FOLLOWS    PrivacyAction = 9  // See the user's follower and following lists, and their counts.
 	PrivacyAction_SEE_BIO        PrivacyAction = 10 // See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply.
-	PrivacyAction_SEE_NUMBER     PrivacyAction = 11 // See the phone number, if the user added it to their profile.
+	// See the phone number, if the user added it to their profile. Only then is it stored unhashed, like a bio.
+	PrivacyAction_SEE_NUMBER PrivacyAction = 11
 	// See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
 	// conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they
 	// exclude.
@@ -704,7 +705,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\tEXCEPTION\x10\x03\x12\b\n" +
 	"\x04RULE\x10\x04\x12\t\n" +
 	"\x05MINOR\x10\x05\x12\t\n" +
-	"\x05WAVED\x10\x06B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x05WAVED\x10\x06B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_may_proto_rawDescOnce sync.Once

@@ -4239,7 +4239,7 @@ const file_actors_feature_community_meetups_meetups_proto_rawDesc = "" +
 	"\x04List\x12\x1d.kith.v1.ListCalendarsRequest\x1a\x1e.kith.v1.ListCalendarsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01x\x06\x90\x02\x01\x12Z\n" +
 	"\x05Close\x12\x1d.kith.v1.CloseCalendarRequest\x1a\x1e.kith.v1.CloseCalendarResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01P\x01\xc8\x01\x01\xe0\x01\x01\x12[\n" +
 	"\x05Owner\x12\x1d.kith.v1.CalendarOwnerRequest\x1a\x1e.kith.v1.CalendarOwnerResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12R\n" +
-	"\x04Read\x12\x1c.kith.v1.ReadCalendarRequest\x1a\x1d.kith.v1.ReadCalendarResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Read\x12\x1c.kith.v1.ReadCalendarRequest\x1a\x1d.kith.v1.ReadCalendarResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_meetups_meetups_proto_rawDescOnce sync.Once

@@ -248,7 +248,7 @@ const file_actors_feature_platform_directory_members_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId2\xd3\x01\n" +
 	"\x0fMemberDirectory\x12g\n" +
 	"\x06Search\x12%.kith.v1.SearchMemberDirectoryRequest\x1a&.kith.v1.SearchMemberDirectoryResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xa8\x01\x01\x90\x02\x01\x12W\n" +
-	"\x05Match\x12\x1b.kith.v1.MatchMemberRequest\x1a\x1c.kith.v1.MatchMemberResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05Match\x12\x1b.kith.v1.MatchMemberRequest\x1a\x1c.kith.v1.MatchMemberResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_directory_members_proto_rawDescOnce sync.Once

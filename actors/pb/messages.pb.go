@@ -87,11 +87,11 @@ type CallRecord_Outcome int32
 
 const (
 	CallRecord_OUTCOME_UNSPECIFIED CallRecord_Outcome = 0
-	CallRecord_COMPLETED           CallRecord_Outcome = 1
+	CallRecord_COMPLETED           CallRecord_Outcome = 1 // The call was answered, and a participant hung up.
 	CallRecord_MISSED              CallRecord_Outcome = 2 // No one answered.
 	CallRecord_CANCELED            CallRecord_Outcome = 3 // The caller hung up before the answer.
-	CallRecord_DECLINED            CallRecord_Outcome = 4
-	CallRecord_BUSY                CallRecord_Outcome = 5
+	CallRecord_DECLINED            CallRecord_Outcome = 4 // The called user declined.
+	CallRecord_BUSY                CallRecord_Outcome = 5 // The called user was in another call.
 	CallRecord_FAILED              CallRecord_Outcome = 6 // The call was answered, but a device could not connect or stopped responding.
 )
 
@@ -715,7 +715,8 @@ type SendResponse struct {
 	// The new message's seq, which identifies it within the conversation.
 	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	At  int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content.
+	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+	// does not repeat it, because a stored reply must not outlive a revoked text.
 	Rewritten     bool `protobuf:"varint,105,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3779,7 +3780,7 @@ func (x *Text) GetPreview() *Link {
 type TextEntity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "bold", "italic", "underline", "strike", "spoiler", "code", "pre" (a code block), "quote", "link",
-	// "mention" or "hashtag". Unknown types are delivered unchanged.
+	// "mention", "mention_all" or "hashtag". Unknown types are delivered unchanged.
 	Type   string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	Offset uint32 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // The start of the range.
 	Length uint32 `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"` // The length of the range, which must be non-empty and within the text.
@@ -4562,7 +4563,9 @@ func (x *Sticker) GetPack() string {
 	return ""
 }
 
-// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too.
+// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too. Never load
+// its image from another server. The image is one of the sender's files: it counts toward their quota, is in their
+// data export, and its message is deleted when their account is erased.
 type Link struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Url           string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`                 // The page's address.
@@ -4770,7 +4773,9 @@ func (x *LiveLocation) GetSeconds() uint32 {
 	return 0
 }
 
-// A Contact is a card for a person. The sender supplies its content, and the server does not verify it.
+// A Contact is a card for a person. The sender supplies its content, and the server does not verify it. It needs a
+// name, and a phone number, a user ID or both. It gives no access: the user's privacy rules still decide who can
+// see their profile or message them.
 type Contact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                   // Required.
@@ -6314,7 +6319,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x0fEraseCopiesPage\x12\x1f.kith.v1.EraseCopiesPageRequest\x1a .kith.v1.EraseCopiesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
 	"\x06Limits\x12\x1d.kith.v1.MessageLimitsRequest\x1a\x1e.kith.v1.MessageLimitsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12k\n" +
-	"\x06Export\x12\x1e.kith.v1.ExportMessagesRequest\x1a\x1f.kith.v1.ExportMessagesResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Export\x12\x1e.kith.v1.ExportMessagesRequest\x1a\x1f.kith.v1.ExportMessagesResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x01\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_messages_messages_proto_rawDescOnce sync.Once

@@ -2816,7 +2816,8 @@ func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
 
 // OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
 // message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
-// signal, its next sync reports the dialog as changed.
+// signal, its next sync reports the dialog as changed. It is a signal, because an event would reveal a restriction
+// to every member.
 type OwnRightsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3421,7 +3422,7 @@ const file_actors_feature_chats_groups_moderation_proto_rawDesc = "" +
 	"\bmax_uses\x18\x05 \x01(\rR\amaxUses\x12\x12\n" +
 	"\x04uses\x18\x06 \x01(\rR\x04uses\x12%\n" +
 	"\x0eneeds_approval\x18\a \x01(\bR\rneedsApproval\x12\x1f\n" +
-	"\bheld_for\x18\b \x03(\x06B\x04\xb0\xb5\x18\x01R\aheldFor:i\x9a\xb5\x18e\b\xdd\x02\x1a)to let people join with your invite links*\x1dconversations/<id>/membership0\x01@\x01J\x01\aR\x02idX\x01j\x02byr\x05untilB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\bheld_for\x18\b \x03(\x06B\x04\xb0\xb5\x18\x01R\aheldFor:i\x9a\xb5\x18e\b\xdd\x02\x1a)to let people join with your invite links*\x1dconversations/<id>/membership0\x01@\x01J\x01\aR\x02idX\x01j\x02byr\x05untilB\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_groups_moderation_proto_rawDescOnce sync.Once

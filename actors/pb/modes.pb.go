@@ -382,7 +382,7 @@ const file_actors_feature_chats_modes_modes_proto_rawDesc = "" +
 	"\vSetDiscreet\x12\x1b.kith.v1.SetDiscreetRequest\x1a\x1c.kith.v1.SetDiscreetResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
 	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12W\n" +
 	"\fSyncDiscreet\x12\x1c.kith.v1.SyncDiscreetRequest\x1a\x1d.kith.v1.SyncDiscreetResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_modes_modes_proto_rawDescOnce sync.Once

@@ -1641,13 +1641,13 @@ const file_actors_feature_location_nearby_nearby_proto_rawDesc = "" +
 	"\x04Tick\x12\x1a.kith.v1.TickNearbyRequest\x1a\x1b.kith.v1.TickNearbyResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12`\n" +
 	"\aGetArea\x12\x1d.kith.v1.GetNearbyAreaRequest\x1a\x1e.kith.v1.GetNearbyAreaResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x0eUpdateDistrict\x12\x1e.kith.v1.UpdateDistrictRequest\x1a\x1f.kith.v1.UpdateDistrictResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12R\n" +
-	"\x06Around\x12\x16.kith.v1.AroundRequest\x1a\x17.kith.v1.AroundResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict(\x01@\x01\x90\x02\x01B\xb7\x03\xaa\xb6\x18\x96\x01\n" +
+	"\x06Around\x12\x16.kith.v1.AroundRequest\x1a\x17.kith.v1.AroundResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict(\x01@\x01\x90\x02\x01B\xbf\x03\xaa\xb6\x18\x96\x01\n" +
 	"$to filter your list of people nearby\x1aKчтобы фильтровать ваш список людей рядом\"!用于筛选你附近的人列表\xaa\xb6\x18q\n" +
 	"\x06max km\x12\x16maximum distance in km\x1a5максимальное расстояние в км\"\x18最大距离（公里）\xaa\xb6\x18\x19\n" +
 	"\agenders\x1a\x06пол\"\x06性别\xaa\xb6\x18$\n" +
 	"\n" +
 	"with photo\x1a\vс фото\"\t有头像\xaa\xb6\x18N\n" +
-	"\x15with shared interests\x1a$с общими интересами\"\x0f有共同兴趣Z\x0ekith/actors/pbb\x06proto3"
+	"\x15with shared interests\x1a$с общими интересами\"\x0f有共同兴趣Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_location_nearby_nearby_proto_rawDescOnce sync.Once

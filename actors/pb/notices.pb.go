@@ -1371,7 +1371,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12e\n" +
 	"\x10NotifyOfFollower\x12 .kith.v1.NotifyOfFollowerRequest\x1a!.kith.v1.NotifyOfFollowerResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\x06Notify\x12\x1c.kith.v1.NotifyOfPostRequest\x1a\x1d.kith.v1.NotifyOfPostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x9b\x05\xaa\xb6\x18\xdd\x01\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\xa3\x05\xaa\xb6\x18\xdd\x01\n" +
 	"4to notify you of new friends, followers and contacts\x1amчтобы сообщать вам о новых друзьях, подписчиках и контактах\"6用于通知你有新的好友、关注者和联系人\xaa\xb6\x18<\n" +
 	"\x0efriend request\x1a\x1cзаявка в друзья\"\f好友请求\xaa\xb6\x18U\n" +
 	"\x0ffriend accepted\x1a+заявка в друзья принята\"\x15好友请求已通过\xaa\xb6\x18,\n" +
@@ -1379,7 +1379,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"new friend\x1a\x13новый друг\"\t新好友\xaa\xb6\x18B\n" +
 	"\x0efollow request\x1a\"запрос на подписку\"\f关注请求\xaa\xb6\x18;\n" +
 	"\fnew follower\x1a\x1dновый подписчик\"\f新关注者\xaa\xb6\x18W\n" +
-	"\x0econtact joined\x1a1контакт зарегистрировался\"\x12联系人已加入Z\x0ekith/actors/pbb\x06proto3"
+	"\x0econtact joined\x1a1контакт зарегистрировался\"\x12联系人已加入Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_notices_notices_proto_rawDescOnce sync.Once

@@ -198,6 +198,7 @@ func (Erase) EnumDescriptor() ([]byte, []int) {
 }
 
 // Limited restricts a command for users with a LIMITED sanction, who then get `account_limited`.
+// A method that can reach strangers must set it.
 type Op_Limited int32
 
 const (
@@ -1348,6 +1349,7 @@ var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 var (
 	// The file's messages are on a hot path, and get vtprotobuf's generated encoders. These are
 	// about three times as fast as package proto, but add about 180 lines of code per message.
+	// Set it if package proto slows a load test by more than 5%.
 	//
 	// optional bool hot = 50020;
 	E_Hot = &file_actors_pb_options_proto_extTypes[0]
@@ -1389,6 +1391,7 @@ var (
 	E_Withheld = &file_actors_pb_options_proto_extTypes[7]
 	// Required on every string and Content in the request of a public command, at any depth, unless the
 	// field's name ends in _id or _ids. On a message field, it applies to all unmarked text inside.
+	// There is no default: checking would send private text to the webhook, and not checking would hide omissions.
 	//
 	// optional kith.v1.TextField.Use user_text = 50007;
 	E_UserText = &file_actors_pb_options_proto_extTypes[8]
@@ -1560,7 +1563,7 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\bwithheld\x12\x1d.google.protobuf.FieldOptions\x18ֆ\x03 \x01(\bR\bwithheld:T\n" +
 	"\tuser_text\x12\x1d.google.protobuf.FieldOptions\x18׆\x03 \x01(\x0e2\x16.kith.v1.TextField.UseR\buserText:R\n" +
 	"\aif_lost\x12\x1d.google.protobuf.FieldOptions\x18؆\x03 \x01(\x0e2\x18.kith.v1.SeqField.IfLostR\x06ifLost:7\n" +
-	"\x04ends\x12!.google.protobuf.EnumValueOptions\x18Ն\x03 \x01(\bR\x04endsB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04ends\x12!.google.protobuf.EnumValueOptions\x18Ն\x03 \x01(\bR\x04endsB\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_options_proto_rawDescOnce sync.Once

@@ -2249,7 +2249,7 @@ const file_actors_feature_community_pages_pages_proto_rawDesc = "" +
 	"\x05Count\x12\x1e.kith.v1.CountFollowersRequest\x1a\x1f.kith.v1.CountFollowersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Z\n" +
 	"\aCounted\x12 .kith.v1.FollowersCountedRequest\x1a!.kith.v1.FollowersCountedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_pages_pages_proto_rawDescOnce sync.Once

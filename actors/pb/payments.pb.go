@@ -3949,7 +3949,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\n" +
 	"LinkWallet\x12\x1a.kith.v1.LinkWalletRequest\x1a\x1b.kith.v1.LinkWalletResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12m\n" +
-	"\x0eForgetUserData\x12%.kith.v1.ForgetUserPaymentDataRequest\x1a&.kith.v1.ForgetUserPaymentDataResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xff\x17\xaa\xb6\x18t\n" +
+	"\x0eForgetUserData\x12%.kith.v1.ForgetUserPaymentDataRequest\x1a&.kith.v1.ForgetUserPaymentDataResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x87\x18\xaa\xb6\x18t\n" +
 	"\x1cto let a bot accept payments\x1a:чтобы бот мог принимать платежи\"\x18用于让机器人收款\xaa\xb6\x18\xec\x01\n" +
 	"=to complete a purchase; deleted a day after the purchase ends\x1ayчтобы завершить покупку; удаляется через сутки после её окончания\"0用于完成购买；购买结束一天后删除\xaa\xb6\x18\xf4\x01\n" +
 	"?to fill in your details at checkout, if you choose to save them\x1a\x7fчтобы подставлять ваши данные при оплате, если вы решили их сохранить\"0用于在结账时填写你选择保存的信息\xaa\xb6\x18\x8d\x02\n" +
@@ -3994,7 +3994,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x0eresult unknown\x1a'результат неизвестен\"\f结果未知\xaa\xb6\x18,\n" +
 	"\bdeleting\x1a\x12удаляется\"\f正在删除\xaa\xb6\x18$\n" +
 	"\adeleted\x1a\x0eудалено\"\t已删除\xaa\xb6\x18C\n" +
-	"\x0fdeletion failed\x1a\"не удалось удалить\"\f删除失败Z\x0ekith/actors/pbb\x06proto3"
+	"\x0fdeletion failed\x1a\"не удалось удалить\"\f删除失败Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_payments_payments_proto_rawDescOnce sync.Once

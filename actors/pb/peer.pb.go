@@ -901,7 +901,7 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\aawaited\x18\b \x01(\bR\aawaited\x12\x16\n" +
 	"\x06events\x18\t \x03(\fR\x06events\x12\x1c\n" +
 	"\taudiences\x18\n" +
-	" \x03(\rR\taudiencesJ\x04\b\x04\x10\aB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	" \x03(\rR\taudiencesJ\x04\b\x04\x10\aB\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_peer_proto_rawDescOnce sync.Once

@@ -1309,7 +1309,7 @@ const file_actors_feature_users_people_people_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\x04Card\x12\x14.kith.v1.CardRequest\x1a\x15.kith.v1.CardResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12e\n" +
 	"\n" +
-	"Acquainted\x12\x1a.kith.v1.AcquaintedRequest\x1a\x1b.kith.v1.AcquaintedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"Acquainted\x12\x1a.kith.v1.AcquaintedRequest\x1a\x1b.kith.v1.AcquaintedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_people_people_proto_rawDescOnce sync.Once

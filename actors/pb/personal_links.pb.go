@@ -859,9 +859,9 @@ const file_actors_feature_chats_directs_personal_links_proto_rawDesc = "" +
 	"\aPreview\x12#.kith.v1.PreviewPersonalLinkRequest\x1a\x16.kith.v1.InviteSummary\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\x05Check\x12!.kith.v1.CheckPersonalLinkRequest\x1a\".kith.v1.CheckPersonalLinkResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x012k\n" +
 	"\x0eInvitePreviews\x12Y\n" +
-	"\x03Get\x12 .kith.v1.GetInvitePreviewRequest\x1a!.kith.v1.GetInvitePreviewResponse\"\r\x8a\xb5\x18\x06@\x01`\x01h\x01\x90\x02\x01B\xba\x02\xaa\xb6\x18\xe1\x01\n" +
+	"\x03Get\x12 .kith.v1.GetInvitePreviewRequest\x1a!.kith.v1.GetInvitePreviewResponse\"\r\x8a\xb5\x18\x06@\x01`\x01h\x01\x90\x02\x01B\xc2\x02\xaa\xb6\x18\xe1\x01\n" +
 	"<to let people start a chat with you through your invite link\x1arчтобы люди могли начать с вами чат по вашей ссылке-приглашению\"-让他人通过你的邀请链接与你聊天\xaa\xb6\x18@\n" +
-	"\vinvite link\x1a#ссылка-приглашение\"\f邀请链接Z\x0ekith/actors/pbb\x06proto3"
+	"\vinvite link\x1a#ссылка-приглашение\"\f邀请链接Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_directs_personal_links_proto_rawDescOnce sync.Once

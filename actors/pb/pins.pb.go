@@ -607,7 +607,7 @@ const file_actors_feature_messaging_pins_pins_proto_rawDesc = "" +
 	"\x04Pins\x12N\n" +
 	"\x03Pin\x12\x13.kith.v1.PinRequest\x1a\x14.kith.v1.PinResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12S\n" +
 	"\x05Unpin\x12\x15.kith.v1.UnpinRequest\x1a\x16.kith.v1.UnpinResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Y\n" +
-	"\x04List\x12\x18.kith.v1.ListPinsRequest\x1a\x19.kith.v1.ListPinsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04List\x12\x18.kith.v1.ListPinsRequest\x1a\x19.kith.v1.ListPinsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_pins_pins_proto_rawDescOnce sync.Once

@@ -1139,7 +1139,7 @@ const file_actors_feature_location_places_places_proto_rawDesc = "" +
 	"\x03Own\x12\x19.kith.v1.OwnPlacesRequest\x1a\x1a.kith.v1.OwnPlacesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12T\n" +
 	"\aRefresh\x12\x1c.kith.v1.RefreshPlaceRequest\x1a\x1d.kith.v1.RefreshPlaceResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12i\n" +
 	"\x0eUpdateDistrict\x12#.kith.v1.UpdateDistrictPlaceRequest\x1a$.kith.v1.UpdateDistrictPlaceResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12N\n" +
-	"\x05Count\x12\x1a.kith.v1.CountPlaceRequest\x1a\x1b.kith.v1.CountPlaceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05Count\x12\x1a.kith.v1.CountPlaceRequest\x1a\x1b.kith.v1.CountPlaceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_location_places_places_proto_rawDescOnce sync.Once

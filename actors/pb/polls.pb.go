@@ -1429,7 +1429,7 @@ const file_actors_feature_messaging_polls_polls_proto_rawDesc = "" +
 	"\aTimeOut\x12\x1b.kith.v1.PollTimeOutRequest\x1a\x1c.kith.v1.PollTimeOutResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12[\n" +
 	"\x04List\x12\x19.kith.v1.ListPollsRequest\x1a\x1a.kith.v1.ListPollsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
-	"\x06Voters\x12\x1a.kith.v1.PollVotersRequest\x1a\x1b.kith.v1.PollVotersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Voters\x12\x1a.kith.v1.PollVotersRequest\x1a\x1b.kith.v1.PollVotersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_polls_polls_proto_rawDescOnce sync.Once

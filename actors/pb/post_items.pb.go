@@ -756,7 +756,7 @@ const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x1f\n" +
 	"\vadults_only\x18\x03 \x01(\bR\n" +
-	"adultsOnlyB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"adultsOnlyB\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_posts_post_items_proto_rawDescOnce sync.Once

@@ -1432,7 +1432,7 @@ const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\x0eAuthorAudience\x12\x1e.kith.v1.AuthorAudienceRequest\x1a\x1f.kith.v1.AuthorAudienceResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\tFollowing\x12\x19.kith.v1.FollowingRequest\x1a\x1a.kith.v1.FollowingResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x90\x02\x01\x12P\n" +
 	"\tFitAlbums\x12\x19.kith.v1.FitAlbumsRequest\x1a\x1a.kith.v1.FitAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x02\x12P\n" +
-	"\tUntagPage\x12\x19.kith.v1.UntagPageRequest\x1a\x1a.kith.v1.UntagPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\tUntagPage\x12\x19.kith.v1.UntagPageRequest\x1a\x1a.kith.v1.UntagPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_posts_posts_proto_rawDescOnce sync.Once

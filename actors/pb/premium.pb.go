@@ -1586,7 +1586,7 @@ const file_actors_feature_billing_premium_premium_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12q\n" +
 	"\rQueueDeletion\x12$.kith.v1.QueuePremiumDeletionRequest\x1a%.kith.v1.QueuePremiumDeletionResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01\x12l\n" +
 	"\vGetDeletion\x12\".kith.v1.GetPremiumDeletionRequest\x1a#.kith.v1.GetPremiumDeletionResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12t\n" +
-	"\x0eFinishDeletion\x12%.kith.v1.FinishPremiumDeletionRequest\x1a&.kith.v1.FinishPremiumDeletionResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01B\x8d\x05\xaa\xb6\x18Y\n" +
+	"\x0eFinishDeletion\x12%.kith.v1.FinishPremiumDeletionRequest\x1a&.kith.v1.FinishPremiumDeletionResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01B\x95\x05\xaa\xb6\x18Y\n" +
 	"\x12to provide Premium\x1a-чтобы предоставлять Premium\"\x14用于提供 Premium\xaa\xb6\x183\n" +
 	"\apremium\x1a\x18подписка Premium\"\x0ePremium 订阅\xaa\xb6\x18D\n" +
 	"\rgranted until\x1a\x1fпредоставлено до\"\x12授予有效期至\xaa\xb6\x18\x1f\n" +
@@ -1597,7 +1597,7 @@ const file_actors_feature_billing_premium_premium_proto_rawDesc = "" +
 	"\x11awaiting checkout\x1a#ожидает оформления\"\f等待结账\xaa\xb6\x182\n" +
 	"\brenewing\x1a\x18продлевается\"\f自动续订\xaa\xb6\x18;\n" +
 	"\fnot renewing\x1a\x1dне продлевается\"\f不再续订\xaa\xb6\x189\n" +
-	"\bpast due\x1a\x1fплатёж просрочен\"\f逾期未付Z\x0ekith/actors/pbb\x06proto3"
+	"\bpast due\x1a\x1fплатёж просрочен\"\f逾期未付Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_premium_premium_proto_rawDescOnce sync.Once

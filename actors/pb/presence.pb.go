@@ -298,7 +298,7 @@ const file_actors_feature_users_presence_presence_proto_rawDesc = "" +
 	"\x06status\x18\x02 \x01(\tR\x06status:C\x9a\xb5\x18?\bz\x1a!to show when you were last online*\x12presence/last_seen0\x01@\x01X\x012\xb7\x01\n" +
 	"\bPresence\x12]\n" +
 	"\aChanged\x12\x1f.kith.v1.PresenceChangedRequest\x1a .kith.v1.PresenceChangedResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12L\n" +
-	"\tSetStatus\x12\x19.kith.v1.SetStatusRequest\x1a\x1a.kith.v1.SetStatusResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\tSetStatus\x12\x19.kith.v1.SetStatusRequest\x1a\x1a.kith.v1.SetStatusResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_presence_presence_proto_rawDescOnce sync.Once

@@ -486,10 +486,10 @@ const file_actors_feature_messaging_previews_previews_proto_rawDesc = "" +
 	"\x03Set\x12\x1a.kith.v1.SetPreviewRequest\x1a\x1b.kith.v1.SetPreviewResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12Z\n" +
 	"\bSettings\x12\x1f.kith.v1.PreviewSettingsRequest\x1a .kith.v1.PreviewSettingsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12g\n" +
 	"\n" +
-	"SetEnabled\x12\".kith.v1.SetPreviewsEnabledRequest\x1a#.kith.v1.SetPreviewsEnabledResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01B\xe1\x02\xaa\xb6\x18D\n" +
+	"SetEnabled\x12\".kith.v1.SetPreviewsEnabledRequest\x1a#.kith.v1.SetPreviewsEnabledResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01B\xe9\x02\xaa\xb6\x18D\n" +
 	"\rlink previews\x1a%предпросмотр ссылок\"\f链接预览\xaa\xb6\x18\xb6\x01\n" +
 	"-to remember that you turned off link previews\x1a_чтобы помнить, что вы отключили предпросмотр ссылок\"$用于记住你已关闭链接预览\xaa\xb6\x18J\n" +
-	"\fpreviews off\x1a)предпросмотр отключён\"\x0f已关闭预览Z\x0ekith/actors/pbb\x06proto3"
+	"\fpreviews off\x1a)предпросмотр отключён\"\x0f已关闭预览Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_previews_previews_proto_rawDescOnce sync.Once

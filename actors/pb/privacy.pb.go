@@ -1206,7 +1206,7 @@ const file_actors_feature_users_privacy_privacy_proto_rawDesc = "" +
 	"\aExplain\x12\x1e.kith.v1.ExplainPrivacyRequest\x1a\x1f.kith.v1.ExplainPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12H\n" +
 	"\x05Block\x12\x15.kith.v1.BlockRequest\x1a\x16.kith.v1.BlockResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12N\n" +
 	"\aUnblock\x12\x17.kith.v1.UnblockRequest\x1a\x18.kith.v1.UnblockResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12Q\n" +
-	"\aBlocked\x12\x1b.kith.v1.ListBlockedRequest\x1a\x1c.kith.v1.ListBlockedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aBlocked\x12\x1b.kith.v1.ListBlockedRequest\x1a\x1c.kith.v1.ListBlockedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_privacy_privacy_proto_rawDescOnce sync.Once

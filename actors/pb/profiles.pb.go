@@ -1251,7 +1251,7 @@ const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\vReplaceName\x12\x1b.kith.v1.ReplaceNameRequest\x1a\x1c.kith.v1.ReplaceNameResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12T\n" +
 	"\vNameDropped\x12\x1b.kith.v1.NameDroppedRequest\x1a\x1c.kith.v1.NameDroppedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_profiles_profiles_proto_rawDescOnce sync.Once

@@ -287,7 +287,20 @@ type PushNotification struct {
 	//   - "i" for all invitations
 	//   - "m" for all secret chats. It has no sender or text.
 	//   - "p:<kind>" for the newest item of a kind in Notices.ListPeople, such as "p:friend-request"
-	//   - "s:<kind>" for a security alert
+	//   - "s:sign-in" if a device signed in, or a new device connected with a token that your app issued
+	//   - "s:credentials" if a password, passkey, email address, phone number or external account was added, replaced
+	//     or removed
+	//   - "s:notice" for the operator's security or incident notice
+	//   - "s:recovery" if someone started to reset two-step verification, replace a lost phone number, or recover
+	//     the account
+	//   - "s:token-reuse" if a device was signed out because its refresh token was used twice
+	//   - "s:export" and "s:download" if a data export was requested or downloaded
+	//   - "s:inactivity" if the account will be deleted unless it is used
+	//   - "s:deletion" if the account was scheduled for deletion
+	//   - "s:push-off" if the `push` consent was withdrawn. The server tries once to deliver it, and then deletes the token.
+	//   - "s:staff" if a case needs the attention of staff
+	//   - "s:status" if a sanction was imposed or lifted
+	//   - "s:case" if a report or request has a reply or a decision
 	Tag string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	// Omitted for invitations, notices about people and security alerts.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2739,9 +2752,9 @@ func (*PushGivenUp) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{45}
 }
 
-// PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
-// and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
-// sender nor text.
+// PushSettings are a user's notification preferences. The zero values are the defaults. Hidden chats are never
+// pushed, and a message request is pushed once, without its text. In a chat where the user is discreet,
+// notifications show neither sender nor text.
 type PushSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Off   bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"` // Turns off everything except security alerts, which ignore all settings but `language`.
@@ -3897,8 +3910,8 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
 	"ReviewPage\x12\x1c.kith.v1.ReviewPushesRequest\x1a\x1d.kith.v1.ReviewPushesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\tReachable\x12\x1d.kith.v1.PushReachableRequest\x1a\x1e.kith.v1.PushReachableResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12[\n" +
-	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\xa3\x01\xa0\xb6\x18\x01\xaa\xb6\x18\x8a\x01\n" +
-	"\fmuted people\x12 muted notifications about people\x1a;отключённые уведомления о людях\"\x1b已关闭的联系人通知Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\xab\x01\xa0\xb6\x18\x01\xaa\xb6\x18\x8a\x01\n" +
+	"\fmuted people\x12 muted notifications about people\x1a;отключённые уведомления о людях\"\x1b已关闭的联系人通知Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_push_push_proto_rawDescOnce sync.Once

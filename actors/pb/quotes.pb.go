@@ -176,7 +176,7 @@ const file_actors_conversation_quotes_proto_rawDesc = "" +
 	" \x01(\x04R\x04post\x12\x1a\n" +
 	"\bimported\x18\v \x01(\bR\bimported\x12\x1f\n" +
 	"\vauthor_name\x18\f \x01(\tR\n" +
-	"authorNameB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"authorNameB\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_quotes_proto_rawDescOnce sync.Once

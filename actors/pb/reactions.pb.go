@@ -23,7 +23,7 @@ const (
 
 // ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
 // fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
-// reactions.
+// reactions. Compare with the form that the server returns, not the one that you sent.
 type ReactRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -889,7 +889,7 @@ const file_actors_feature_messaging_reactions_reactions_proto_rawDesc = "" +
 	"\tReactions\x12T\n" +
 	"\x05React\x12\x15.kith.v1.ReactRequest\x1a\x16.kith.v1.ReactResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12c\n" +
 	"\x04List\x12\x1d.kith.v1.ListReactionsRequest\x1a\x1e.kith.v1.ListReactionsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12g\n" +
-	"\x06Actors\x12\x1e.kith.v1.ReactionActorsRequest\x1a\x1f.kith.v1.ReactionActorsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Actors\x12\x1e.kith.v1.ReactionActorsRequest\x1a\x1f.kith.v1.ReactionActorsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_reactions_reactions_proto_rawDescOnce sync.Once

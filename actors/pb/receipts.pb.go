@@ -2018,7 +2018,7 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x05Share\x12\x15.kith.v1.ShareRequest\x1a\x16.kith.v1.ShareResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12h\n" +
 	"\aSummary\x12\x1d.kith.v1.DialogSummaryRequest\x1a\x1e.kith.v1.DialogSummaryResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\x05State\x12\x15.kith.v1.StateRequest\x1a\x16.kith.v1.StateResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x05State\x12\x15.kith.v1.StateRequest\x1a\x16.kith.v1.StateResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_receipts_receipts_proto_rawDescOnce sync.Once

@@ -1115,7 +1115,7 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"\x04List\x12\x1b.kith.v1.ListRefundsRequest\x1a\x1c.kith.v1.ListRefundsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x02\x90\x02\x01\x12l\n" +
 	"\vSaveAccount\x12\".kith.v1.SaveBillingAccountRequest\x1a#.kith.v1.SaveBillingAccountResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12r\n" +
 	"\rDeleteAccount\x12$.kith.v1.DeleteBillingAccountRequest\x1a%.kith.v1.DeleteBillingAccountResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12p\n" +
-	"\fListAccounts\x12#.kith.v1.ListBillingAccountsRequest\x1a$.kith.v1.ListBillingAccountsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x02\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fListAccounts\x12#.kith.v1.ListBillingAccountsRequest\x1a$.kith.v1.ListBillingAccountsResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06ledger(\x01@\x02\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_refunds_refunds_proto_rawDescOnce sync.Once

@@ -780,7 +780,7 @@ const file_actors_feature_messaging_reminders_reminders_proto_rawDesc = "" +
 	"\x06Cancel\x12\x1e.kith.v1.CancelReminderRequest\x1a\x1f.kith.v1.CancelReminderResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12R\n" +
 	"\x04List\x12\x1d.kith.v1.ListRemindersRequest\x1a\x1e.kith.v1.ListRemindersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x04Fire\x12\x1c.kith.v1.FireReminderRequest\x1a\x1d.kith.v1.FireReminderResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12f\n" +
-	"\x05Quote\x12\x1d.kith.v1.ReminderQuoteRequest\x1a\x1e.kith.v1.ReminderQuoteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05Quote\x12\x1d.kith.v1.ReminderQuoteRequest\x1a\x1e.kith.v1.ReminderQuoteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_reminders_reminders_proto_rawDescOnce sync.Once

@@ -823,7 +823,7 @@ const file_actors_feature_moderation_reports_reports_proto_rawDesc = "" +
 	"\x05Route\x12\x1b.kith.v1.RouteReportRequest\x1a\x1c.kith.v1.RouteReportResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
 	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xe0\x01\x01\x12S\n" +
 	"\n" +
-	"LogRemoval\x12\x1a.kith.v1.LogRemovalRequest\x1a\x1b.kith.v1.LogRemovalResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"LogRemoval\x12\x1a.kith.v1.LogRemovalRequest\x1a\x1b.kith.v1.LogRemovalResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_reports_reports_proto_rawDescOnce sync.Once

@@ -807,8 +807,8 @@ const file_actors_feature_moderation_rights_rights_proto_rawDesc = "" +
 	"NoteExport\x12\x1f.kith.v1.NoteStaffExportRequest\x1a\x1b.kith.v1.DataRightsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12n\n" +
 	"\x0fCheckCorrection\x12&.kith.v1.CheckProfileCorrectionRequest\x1a\x1b.kith.v1.DataRightsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\aCorrect\x12\x1e.kith.v1.CorrectProfileRequest\x1a\x1b.kith.v1.DataRightsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Y\n" +
-	"\bRestrict\x12\".kith.v1.RestrictProcessingRequest\x1a\x1b.kith.v1.DataRightsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xeb\x01\xaa\xb6\x18\xd6\x01\n" +
-	"7to restrict the processing of your data at your request\x1aoчтобы ограничивать обработку ваших данных по вашему запросу\"*应你的要求限制对你数据的处理Z\x0ekith/actors/pbb\x06proto3"
+	"\bRestrict\x12\".kith.v1.RestrictProcessingRequest\x1a\x1b.kith.v1.DataRightsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xf3\x01\xaa\xb6\x18\xd6\x01\n" +
+	"7to restrict the processing of your data at your request\x1aoчтобы ограничивать обработку ваших данных по вашему запросу\"*应你的要求限制对你数据的处理Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_rights_rights_proto_rawDescOnce sync.Once

@@ -2660,7 +2660,7 @@ const file_actors_feature_chats_rooms_rooms_proto_rawDesc = "" +
 	"\tIsPresent\x12\x18.kith.v1.IsInRoomRequest\x1a\x19.kith.v1.IsInRoomResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\n" +
 	"ApplyBlock\x12\x1e.kith.v1.ApplyRoomBlockRequest\x1a\x1f.kith.v1.ApplyRoomBlockResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12I\n" +
-	"\x04Note\x12\x18.kith.v1.NoteRoomRequest\x1a\x19.kith.v1.NoteRoomResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Note\x12\x18.kith.v1.NoteRoomRequest\x1a\x19.kith.v1.NoteRoomResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_rooms_rooms_proto_rawDescOnce sync.Once

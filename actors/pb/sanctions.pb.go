@@ -1441,7 +1441,7 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\vCloseAppeal\x12\x1b.kith.v1.CloseAppealRequest\x1a\x1c.kith.v1.CloseAppealResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12V\n" +
 	"\vSetDelisted\x12\x1b.kith.v1.SetDelistedRequest\x1a\x1c.kith.v1.SetDelistedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12i\n" +
 	"\fCheckPrivate\x12\x1c.kith.v1.CheckPrivateRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12a\n" +
-	"\fCheckContact\x12\x1c.kith.v1.CheckContactRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\xaa\x06\xaa\xb6\x18\xa5\x01\n" +
+	"\fCheckContact\x12\x1c.kith.v1.CheckContactRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\xb2\x06\xaa\xb6\x18\xa5\x01\n" +
 	"+to enforce and explain moderation decisions\x1aYчтобы исполнять и объяснять решения модераторов\"\x1b执行并说明审核决定\xaa\xb6\x18#\n" +
 	"\tsanctions\x1a\x0eсанкции\"\x06处罚\xaa\xb6\x184\n" +
 	"\alimited\x1a!аккаунт ограничен\"\x06受限\xaa\xb6\x18D\n" +
@@ -1455,7 +1455,7 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\x0fcontent removed\x1a\x1bконтент удалён\"\x0f内容已删除\xaa\xb6\x18\x1e\n" +
 	"\btribe id\x1a\n" +
 	"племя\"\x06部落\xaa\xb6\x18C\n" +
-	"\fappeal state\x1a%состояние апелляции\"\f申诉状态Z\x0ekith/actors/pbb\x06proto3"
+	"\fappeal state\x1a%состояние апелляции\"\f申诉状态Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_sanctions_sanctions_proto_rawDescOnce sync.Once

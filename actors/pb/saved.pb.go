@@ -120,9 +120,9 @@ const file_actors_feature_chats_saved_saved_proto_rawDesc = "" +
 	"\x19OpenSavedMessagesResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId2k\n" +
 	"\rSavedMessages\x12Z\n" +
-	"\x04Open\x12!.kith.v1.OpenSavedMessagesRequest\x1a\".kith.v1.OpenSavedMessagesResponse\"\v\x8a\xb5\x18\a\b\x02@\x01\xb8\x01\x01B}\xaa\xb6\x18&\n" +
+	"\x04Open\x12!.kith.v1.OpenSavedMessagesRequest\x1a\".kith.v1.OpenSavedMessagesResponse\"\v\x8a\xb5\x18\a\b\x02@\x01\xb8\x01\x01B\x85\x01\xaa\xb6\x18&\n" +
 	"\x05saved\x1a\x12избранное\"\t收藏夹\xaa\xb6\x18?\n" +
-	"\x0etitle of saved\x12\x0eSaved Messages\x1a\x12Избранное\"\t收藏夹Z\x0ekith/actors/pbb\x06proto3"
+	"\x0etitle of saved\x12\x0eSaved Messages\x1a\x12Избранное\"\t收藏夹Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_chats_saved_saved_proto_rawDescOnce sync.Once

@@ -89,10 +89,15 @@ type SearchFilter struct {
 	// The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
 	// and link titles, ignoring case and accents.
 	//
-	// English and Russian words also match their inflected forms, and words of 3 or more letters match as
+	// English, Russian and Arabic words also match their inflected forms, and words of 3 or more letters match as
 	// prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
 	// marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
 	// first letter, in each word of 4 or more letters.
+	//
+	// A link with a preview matches by title and URL, and a text link only by its visible text. Spoilers are not
+	// searched. Regional synonyms, such as 软件 and 軟體, do not match, and Hebrew prefix particles are not removed from
+	// the query. False matches occur if a word's first letter looks like an Arabic or Hebrew particle, and for about
+	// 40 pairs of simplified characters that share a traditional form, such as 象 and 像.
 	Words           string            `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
 	From            string            `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // The author's user ID.
 	Since           int64             `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Matches messages sent at or after this time, in Unix milliseconds.
@@ -1997,7 +2002,7 @@ const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\x04Part\x12\x1a.kith.v1.SearchPartRequest\x1a\x1b.kith.v1.SearchPartResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
 	"\aThreads\x12\x1d.kith.v1.SearchThreadsRequest\x1a\x1e.kith.v1.SearchThreadsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
 	"\x05Title\x12\x1b.kith.v1.SearchTitleRequest\x1a\x1a.kith.v1.FoundConversation\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
-	"\x04Rate\x12\x1a.kith.v1.RateDialogRequest\x1a\x1b.kith.v1.RateDialogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Rate\x12\x1a.kith.v1.RateDialogRequest\x1a\x1b.kith.v1.RateDialogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_search_search_proto_rawDescOnce sync.Once

@@ -880,13 +880,13 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\x8c\x05\xaa\xb6\x18-\n" +
+	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\x94\x05\xaa\xb6\x18-\n" +
 	"\fnetwork type\x1a\x0fтип сети\"\f网络类型\xaa\xb6\x18\xb1\x02\n" +
 	"?to email you security notices (the address is stored encrypted)\x1a\xa9\x01чтобы отправлять вам уведомления о безопасности (адрес почты хранится в зашифрованном виде)\"B通过邮件向你发送安全通知（邮箱地址加密保存）\xaa\xb6\x18G\n" +
 	"\x0fsetting changed\x1a#настройка изменена\"\x0f已更改设置\xaa\xb6\x18A\n" +
 	"\vreport sent\x1a!жалоба отправлена\"\x0f已提交举报\xaa\xb6\x18L\n" +
 	"\x10provider session\x1a$сеанс единого входа\"\x12单点登录会话\xaa\xb6\x181\n" +
-	"\acarrier\x1a\x1bоператор связи\"\t运营商Z\x0ekith/actors/pbb\x06proto3"
+	"\acarrier\x1a\x1bоператор связи\"\t运营商Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_security_proto_rawDescOnce sync.Once

@@ -2859,12 +2859,12 @@ const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDe
 	"\fPendingEmail\x12\x1c.kith.v1.PendingEmailRequest\x1a\x1d.kith.v1.PendingEmailResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\vFinishEmail\x12\x1b.kith.v1.FinishEmailRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\x12\x8a\xb5\x18\x0e\b\x01\x12\x04user(\x010\x01@\x01\x12R\n" +
 	"\n" +
-	"CountEmail\x12\x1a.kith.v1.CountEmailRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x83\x06\xaa\xb6\x18b\n" +
+	"CountEmail\x12\x1a.kith.v1.CountEmailRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x8b\x06\xaa\xb6\x18b\n" +
 	"\x10title of service\x12\x15Service Notifications\x1a)Служебные уведомления\"\f服务通知\xaa\xb6\x18E\n" +
 	"\vsurveys off\x1a\x1fопросы отключены\"\x15已关闭问卷调查\xaa\xb6\x18\xa8\x01\n" +
 	",to deliver the operator’s service messages\x1aXчтобы доставлять служебные сообщения оператора\"\x1e发送运营方的服务消息\xaa\xb6\x18\xad\x01\n" +
 	"(to publish notices of security incidents\x1agчтобы публиковать сообщения об инцидентах безопасности\"\x18公布安全事件通知\xaa\xb6\x18\xe0\x01\n" +
-	"&to show and email you security notices\x1a\x86\x01чтобы показывать уведомления о безопасности и отправлять их вам по почте\"-向你显示安全通知并通过邮件发送Z\x0ekith/actors/pbb\x06proto3"
+	"&to show and email you security notices\x1a\x86\x01чтобы показывать уведомления о безопасности и отправлять их вам по почте\"-向你显示安全通知并通过邮件发送Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescOnce sync.Once

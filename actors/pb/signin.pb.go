@@ -1823,7 +1823,7 @@ const file_actors_feature_identity_signin_signin_proto_rawDesc = "" +
 	"\x05Reset\x12\x1b.kith.v1.ResetSignInRequest\x1a\x1c.kith.v1.ResetSignInResponse\"\n" +
 	"\x8a\xb5\x18\x06@\x01`\x01h\x01\x12H\n" +
 	"\aRefresh\x12\x17.kith.v1.RefreshRequest\x1a\x18.kith.v1.RefreshResponse\"\n" +
-	"\x8a\xb5\x18\x06@\x01`\x01h\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06@\x01`\x01h\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_signin_signin_proto_rawDescOnce sync.Once

@@ -1445,13 +1445,13 @@ const file_actors_feature_billing_sponsored_sponsored_proto_rawDesc = "" +
 	"\bMarkSeen\x12!.kith.v1.MarkSponsoredSeenRequest\x1a\".kith.v1.MarkSponsoredSeenResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Q\n" +
 	"\x04Hide\x12\x1d.kith.v1.HideSponsoredRequest\x1a\x1e.kith.v1.HideSponsoredResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\xa3\x03\xaa\xb6\x18\xb1\x01\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\xab\x03\xaa\xb6\x18\xb1\x01\n" +
 	"'to choose ads, if this server shows any\x1aNчтобы подбирать рекламу, если она включена\"6用于选择广告（如果本服务器展示广告）\xaa\xb6\x18\x1d\n" +
 	"\x03ads\x1a\x0eреклама\"\x06广告\xaa\xb6\x18*\n" +
 	"\bcampaign\x1a\x10кампания\"\f广告活动\xaa\xb6\x183\n" +
 	"\n" +
 	"advertiser\x1a\x1aрекламодатель\"\t广告主\xaa\xb6\x18S\n" +
-	"\vin audience\x1a*в списке рекламодателя\"\x18在广告主的名单中Z\x0ekith/actors/pbb\x06proto3"
+	"\vin audience\x1a*в списке рекламодателя\"\x18在广告主的名单中Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_billing_sponsored_sponsored_proto_rawDescOnce sync.Once

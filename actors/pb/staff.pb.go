@@ -1210,9 +1210,9 @@ const file_actors_feature_moderation_staff_staff_proto_rawDesc = "" +
 	"\x05Check\x12\x1f.kith.v1.CheckStaffRolesRequest\x1a .kith.v1.CheckStaffRolesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12P\n" +
 	"\x06Roster\x12\x1b.kith.v1.StaffRosterRequest\x1a\x1a.kith.v1.ListStaffResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\fUpdateRoster\x12!.kith.v1.UpdateStaffRosterRequest\x1a\".kith.v1.UpdateStaffRosterResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12N\n" +
-	"\x05Alert\x12\x1a.kith.v1.AlertStaffRequest\x1a\x1b.kith.v1.AlertStaffResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xff\x01\xaa\xb6\x18|\n" +
+	"\x05Alert\x12\x1a.kith.v1.AlertStaffRequest\x1a\x1b.kith.v1.AlertStaffResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x87\x02\xaa\xb6\x18|\n" +
 	"\x1ato record your staff roles\x1a>чтобы хранить ваши служебные роли\"\x1e记录你的工作人员角色\xaa\xb6\x18k\n" +
-	"\x0eprovider roles\x1a6роли от сервиса единого входа\"!来自单点登录服务的角色Z\x0ekith/actors/pbb\x06proto3"
+	"\x0eprovider roles\x1a6роли от сервиса единого входа\"!来自单点登录服务的角色Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_moderation_staff_staff_proto_rawDescOnce sync.Once

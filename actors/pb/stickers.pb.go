@@ -1640,14 +1640,14 @@ const file_actors_feature_messaging_stickers_stickers_proto_rawDesc = "" +
 	"\bReadPack\x12\x1f.kith.v1.ReadStickerPackRequest\x1a .kith.v1.ReadStickerPackResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12W\n" +
 	"\x04Find\x12\x1b.kith.v1.FindStickerRequest\x1a\x1c.kith.v1.FindStickerResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\x05Purge\x12 .kith.v1.PurgeStickerPackRequest\x1a!.kith.v1.PurgeStickerPackResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +
-	"\tAddRecent\x12 .kith.v1.AddRecentStickerRequest\x1a!.kith.v1.AddRecentStickerResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xb0\x06\xaa\xb6\x18\"\n" +
+	"\tAddRecent\x12 .kith.v1.AddRecentStickerRequest\x1a!.kith.v1.AddRecentStickerResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xb8\x06\xaa\xb6\x18\"\n" +
 	"\bstickers\x1a\x0eстикеры\"\x06贴纸\xaa\xb6\x189\n" +
 	"\rsticker packs\x1a\x1dнаборы стикеров\"\t贴纸包\xaa\xb6\x18M\n" +
 	"\x0finstalled packs\x1a#добавленные наборы\"\x15已添加的贴纸包\xaa\xb6\x18I\n" +
 	"\x0frecent stickers\x1a\x1fнедавние стикеры\"\x15最近使用的贴纸\xaa\xb6\x18\x9e\x01\n" +
 	"$to keep the sticker packs you create\x1aSчтобы хранить созданные вами наборы стикеров\"!用于保存你创建的贴纸包\xaa\xb6\x18\xa7\x01\n" +
 	"*to find the pack that a sticker belongs to\x1aSчтобы находить набор, в который входит стикер\"$用于查找贴纸所属的贴纸包\xaa\xb6\x18\xcb\x01\n" +
-	".to sync your sticker packs and recent stickers\x1adчтобы синхронизировать ваши наборы и недавние стикеры\"3用于同步你的贴纸包和最近使用的贴纸Z\x0ekith/actors/pbb\x06proto3"
+	".to sync your sticker packs and recent stickers\x1adчтобы синхронизировать ваши наборы и недавние стикеры\"3用于同步你的贴纸包和最近使用的贴纸Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_stickers_stickers_proto_rawDescOnce sync.Once

@@ -1262,7 +1262,7 @@ const file_actors_feature_platform_tenants_tenants_proto_rawDesc = "" +
 	"\x06Expire\x12\x1c.kith.v1.ExpireTenantRequest\x1a\x1d.kith.v1.ExpireTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
 	"\x06Delete\x12\x1c.kith.v1.DeleteTenantRequest\x1a\x1d.kith.v1.DeleteTenantResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12k\n" +
 	"\x0eFinishDeletion\x12$.kith.v1.FinishTenantDeletionRequest\x1a%.kith.v1.FinishTenantDeletionResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12P\n" +
-	"\x04List\x12\x1b.kith.v1.ListTenantsRequest\x1a\x1c.kith.v1.ListTenantsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04List\x12\x1b.kith.v1.ListTenantsRequest\x1a\x1c.kith.v1.ListTenantsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_tenants_tenants_proto_rawDescOnce sync.Once

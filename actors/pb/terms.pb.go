@@ -393,7 +393,7 @@ const file_actors_feature_identity_terms_terms_proto_rawDesc = "" +
 	"\x05Terms\x12I\n" +
 	"\x03Get\x12\x18.kith.v1.GetTermsRequest\x1a\x19.kith.v1.GetTermsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12O\n" +
 	"\x06Accept\x12\x1b.kith.v1.AcceptTermsRequest\x1a\x1c.kith.v1.AcceptTermsResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01@\x01P\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01@\x01P\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_identity_terms_terms_proto_rawDescOnce sync.Once

@@ -1697,11 +1697,11 @@ const file_actors_feature_community_comments_threads_proto_rawDesc = "" +
 	"NotifyPage\x12\x1f.kith.v1.NotifyFollowersRequest\x1a .kith.v1.NotifyFollowersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12k\n" +
 	"\fWithdrawPage\x12%.kith.v1.WithdrawThreadNoticesRequest\x1a&.kith.v1.WithdrawThreadNoticesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12q\n" +
-	"\x0fReserveSlowMode\x12\x1f.kith.v1.ReserveSlowModeRequest\x1a .kith.v1.ReserveSlowModeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01B\x88\x03\xaa\xb6\x18$\n" +
+	"\x0fReserveSlowMode\x12\x1f.kith.v1.ReserveSlowModeRequest\x1a .kith.v1.ReserveSlowModeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01B\x90\x03\xaa\xb6\x18$\n" +
 	"\ain chat\x1a\vв чате\"\f在聊天中\xaa\xb6\x181\n" +
 	"\x05muted\x1a\x1dбез уведомлений\"\t免打扰\xaa\xb6\x18%\n" +
 	"\tfollowing\x1a\x10подписка\"\x06关注\xaa\xb6\x18\xed\x01\n" +
-	"7to notify you of replies in the threads that you follow\x1a}чтобы сообщать вам об ответах в обсуждениях, на которые вы подписаны\"3用于在你关注的话题有新回复时通知你Z\x0ekith/actors/pbb\x06proto3"
+	"7to notify you of replies in the threads that you follow\x1a}чтобы сообщать вам об ответах в обсуждениях, на которые вы подписаны\"3用于在你关注的话题有新回复时通知你Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_comments_threads_proto_rawDescOnce sync.Once

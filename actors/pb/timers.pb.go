@@ -1782,8 +1782,8 @@ const file_actors_feature_messaging_timers_timers_proto_rawDesc = "" +
 	"\tQuotaUsed\x12!.kith.v1.ScheduleQuotaUsedRequest\x1a\".kith.v1.ScheduleQuotaUsedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\n" +
 	"SpendQuota\x12\".kith.v1.SpendScheduleQuotaRequest\x1a#.kith.v1.SpendScheduleQuotaResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01BD\xaa\xb6\x180\n" +
-	"\rwithout sound\x1a\x11без звука\"\f静音发送Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01BL\xaa\xb6\x180\n" +
+	"\rwithout sound\x1a\x11без звука\"\f静音发送Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_timers_timers_proto_rawDescOnce sync.Once

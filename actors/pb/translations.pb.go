@@ -139,6 +139,7 @@ type TranslateRequest struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Language       string                 `protobuf:"bytes,3,opt,name=language,proto3" json:"language,omitempty"` // The target language, from the list that Capabilities returns.
 	// Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`.
+	// The server trusts this field: a modified client can omit it, but still has the standard daily quota.
 	Automatic     bool `protobuf:"varint,75,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1045,7 +1046,7 @@ const file_actors_feature_automation_translations_translations_proto_rawDesc = "
 	"\x05Spend\x12 .kith.v1.SpendTranslationRequest\x1a!.kith.v1.SpendTranslationResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012f\n" +
 	"\n" +
 	"Processors\x12X\n" +
-	"\x04List\x12\x1e.kith.v1.ListProcessorsRequest\x1a\x1f.kith.v1.ListProcessorsResponse\"\x0f\x8a\xb5\x18\b@\x01P\x01`\x01p\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04List\x12\x1e.kith.v1.ListProcessorsRequest\x1a\x1f.kith.v1.ListProcessorsResponse\"\x0f\x8a\xb5\x18\b@\x01P\x01`\x01p\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_automation_translations_translations_proto_rawDescOnce sync.Once

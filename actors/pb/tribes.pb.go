@@ -3985,7 +3985,7 @@ const file_actors_feature_community_tribes_tribes_proto_rawDesc = "" +
 	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
 	"\x0fNotifyDissolved\x12\x1f.kith.v1.NotifyDissolvedRequest\x1a .kith.v1.NotifyDissolvedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12f\n" +
 	"\rExpireRecords\x12\".kith.v1.ExpireTribeRecordsRequest\x1a#.kith.v1.ExpireTribeRecordsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12u\n" +
-	"\fMayFetchFile\x12!.kith.v1.MayFetchTribeFileRequest\x1a\".kith.v1.MayFetchTribeFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fMayFetchFile\x12!.kith.v1.MayFetchTribeFileRequest\x1a\".kith.v1.MayFetchTribeFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_community_tribes_tribes_proto_rawDescOnce sync.Once

@@ -1994,7 +1994,7 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\x93\x12\xaa\xb6\x18\xc1\x03\n" +
+	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\x9b\x12\xaa\xb6\x18\xc1\x03\n" +
 	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18$\n" +
 	"\x06appeal\x1a\x12апелляция\"\x06申诉\xaa\xb6\x18'\n" +
 	"\vattachments\x1a\x10вложения\"\x06附件\xaa\xb6\x18$\n" +
@@ -2036,7 +2036,7 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x06uphold\x1a\x1eоставлено в силе\"\x0f维持原决定\xaa\xb6\x18(\n" +
 	"\x04user\x1a\x18пользователь\"\x06用户\xaa\xb6\x18K\n" +
 	"\x0erestore access\x1a+восстановление доступа\"\f恢复访问\xaa\xb6\x18e\n" +
-	"\x0eerase underage\x1a<удаление аккаунта из-за возраста\"\x15因年龄不足注销Z\x0ekith/actors/pbb\x06proto3"
+	"\x0eerase underage\x1a<удаление аккаунта из-за возраста\"\x15因年龄不足注销Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_trust_trust_proto_rawDescOnce sync.Once

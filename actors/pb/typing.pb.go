@@ -319,7 +319,7 @@ const file_actors_feature_messaging_typing_typing_proto_rawDesc = "" +
 	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xbf\x01\n" +
 	"\x06Typing\x12Y\n" +
 	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\xc0\x01\x01\x98\x02\x02\x12Z\n" +
-	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_typing_typing_proto_rawDescOnce sync.Once

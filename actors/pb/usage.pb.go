@@ -108,16 +108,19 @@ func (x *TenantUsage) GetQuotas() []*TenantQuota {
 
 // A TenantUsageDay is a tenant's usage on one UTC day.
 type TenantUsageDay struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Date            string                 `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"` // Such as "2026-12-31".
-	Messages        uint64                 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
-	Requests        uint64                 `protobuf:"varint,3,opt,name=requests,proto3" json:"requests,omitempty"` // On all transports, excluding those rejected by a rate limit.
-	Bytes           uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`       // Written to the store or uploaded.
-	PeakConnections uint64                 `protobuf:"varint,5,opt,name=peak_connections,json=peakConnections,proto3" json:"peak_connections,omitempty"`
-	ActiveUsers     uint64                 `protobuf:"varint,6,opt,name=active_users,json=activeUsers,proto3" json:"active_users,omitempty"` // The users who connected.
-	Rejected        uint64                 `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`                          // The messages, requests and connections that a quota rejected.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Date  string                 `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"` // Such as "2026-12-31".
+	// The messages, posts and comments of users, bots and server keys. A message to a group or room counts once.
+	// Retries, secret chats and the server's own messages do not count.
+	Messages        uint64 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
+	Requests        uint64 `protobuf:"varint,3,opt,name=requests,proto3" json:"requests,omitempty"`                                      // Authenticated requests on all transports, excluding those rejected by a rate limit.
+	Bytes           uint64 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`                                            // Written to the store or uploaded.
+	PeakConnections uint64 `protobuf:"varint,5,opt,name=peak_connections,json=peakConnections,proto3" json:"peak_connections,omitempty"` // The most connections that were open at once.
+	// The users who signed in, connected or used their token over HTTP. A server key makes no user active.
+	ActiveUsers   uint64 `protobuf:"varint,6,opt,name=active_users,json=activeUsers,proto3" json:"active_users,omitempty"`
+	Rejected      uint64 `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"` // The messages, requests and connections that a quota rejected.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TenantUsageDay) Reset() {
@@ -640,7 +643,7 @@ const file_actors_feature_platform_usage_usage_proto_rawDesc = "" +
 	"recordedAt:B\x9a\xb5\x18>\b\x98\t\x1a\x1eto count the app's daily usage0\x03@\x01J\x01\x05X\x03b\x10tenant_usage_ttl2\xb7\x01\n" +
 	"\bMetering\x12W\n" +
 	"\x06Record\x12\x1e.kith.v1.RecordMeteringRequest\x1a\x1f.kith.v1.RecordMeteringResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
-	"\x04Days\x12\x1c.kith.v1.MeteringDaysRequest\x1a\x1d.kith.v1.MeteringDaysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Days\x12\x1c.kith.v1.MeteringDaysRequest\x1a\x1d.kith.v1.MeteringDaysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_usage_usage_proto_rawDescOnce sync.Once

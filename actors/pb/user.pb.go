@@ -270,7 +270,7 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\x18messages_open_by_default\x18\x10 \x01(\bR\x15messagesOpenByDefault\x12:\n" +
 	"\x1afound_by_number_by_default\x18\x11 \x01(\bR\x16foundByNumberByDefault\x12\x1d\n" +
 	"\n" +
-	"invited_by\x18< \x01(\tR\tinvitedBy:/\x9a\xb5\x18+\b(\x1a\x18to identify your account*\aaccount0\x01@\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"invited_by\x18< \x01(\tR\tinvitedBy:/\x9a\xb5\x18+\b(\x1a\x18to identify your account*\aaccount0\x01@\x01X\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once

@@ -820,12 +820,12 @@ const file_actors_feature_e2ee_vault_vault_proto_rawDesc = "" +
 	"\x04List\x12\x19.kith.v1.ListVaultRequest\x1a\x1a.kith.v1.ListVaultResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\x06Delete\x12\x1f.kith.v1.DeleteVaultItemRequest\x1a .kith.v1.DeleteVaultItemResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12Y\n" +
 	"\x06Expire\x12\x1f.kith.v1.ExpireVaultItemRequest\x1a .kith.v1.ExpireVaultItemResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
-	"\fReleaseParts\x12!.kith.v1.ReleaseVaultPartsRequest\x1a\".kith.v1.ReleaseVaultPartsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02B\xbe\x03\xaa\xb6\x18D\n" +
+	"\fReleaseParts\x12!.kith.v1.ReleaseVaultPartsRequest\x1a\".kith.v1.ReleaseVaultPartsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x02B\xc6\x03\xaa\xb6\x18D\n" +
 	"\x05vault\x1a-зашифрованное хранилище\"\f加密存储\xaa\xb6\x18\x1c\n" +
 	"\x04data\x1a\fданные\"\x06数据\xaa\xb6\x187\n" +
 	"\n" +
 	"updated at\x1a\x1bдата изменения\"\f更新时间\xaa\xb6\x18\x86\x02\n" +
-	"9to store encrypted data for your devices, such as backups\x1a\x96\x01чтобы хранить зашифрованные данные для ваших устройств, например резервные копии\"0用于为你的设备存储备份等加密数据Z\x0ekith/actors/pbb\x06proto3"
+	"9to store encrypted data for your devices, such as backups\x1a\x96\x01чтобы хранить зашифрованные данные для ваших устройств, например резервные копии\"0用于为你的设备存储备份等加密数据Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_e2ee_vault_vault_proto_rawDescOnce sync.Once

@@ -36,12 +36,12 @@ type scan struct {
 	messages, invalid, unknown int
 	firstProblem               *Note
 
-	timelines map[string][]stamp // of the current conversation, by Record.ThreadID
-	stamps    int                // in all timelines
+	timelines map[string][]seenMessage // of the current conversation, by Record.ThreadID
+	seen      int                      // in all timelines
 }
 
-// A stamp is what a scan remembers of a message.
-type stamp struct {
+// A seenMessage is what a scan remembers of a message.
+type seenMessage struct {
 	position int
 	id       uint64 // the hash of the source ID
 	at       int64
@@ -52,7 +52,7 @@ func findCorrections(p parser, now time.Time) (*corrections, error) {
 	s := &scan{
 		corrections: corrections{adjusted: map[int]int64{}, repeated: map[int]bool{}},
 		now:         now.UnixMilli(),
-		timelines:   map[string][]stamp{},
+		timelines:   map[string][]seenMessage{},
 	}
 	if err := p.parse(s.add); err != nil {
 		return nil, err
@@ -92,40 +92,40 @@ func (s *scan) countSkipped(n *Note) error {
 
 func (s *scan) addMessage(r Record) {
 	s.messages++
-	s.stamps++
-	next := stamp{position: s.messages, id: xxhash.Sum64String(r.Message.SourceId), at: r.Message.At}
+	s.seen++
+	next := seenMessage{position: s.messages, id: xxhash.Sum64String(r.Message.SourceId), at: r.Message.At}
 	s.timelines[r.ThreadID] = append(s.timelines[r.ThreadID], next)
-	if s.stamps >= maxComparedMessages {
+	if s.seen >= maxComparedMessages {
 		s.finishTimelines()
 	}
 }
 
 // finishTimelines records the corrections of the timelines, and starts new ones.
 func (s *scan) finishTimelines() {
-	for thread, stamps := range s.timelines {
-		s.fitTimes(s.dropRepeated(stamps), thread != "")
+	for thread, seen := range s.timelines {
+		s.fitTimes(s.dropRepeated(seen), thread != "")
 	}
-	s.timelines = map[string][]stamp{}
-	s.stamps = 0
+	s.timelines = map[string][]seenMessage{}
+	s.seen = 0
 }
 
-// dropRepeated records and removes each stamp whose ID occurs earlier. Sorting in place needs less memory than a set.
-func (s *scan) dropRepeated(stamps []stamp) []stamp {
-	byPosition := func(a, b stamp) int { return cmp.Compare(a.position, b.position) }
-	slices.SortFunc(stamps, func(a, b stamp) int { return cmp.Or(cmp.Compare(a.id, b.id), byPosition(a, b)) })
-	for i := 1; i < len(stamps); i++ {
-		if stamps[i].id == stamps[i-1].id {
-			s.repeated[stamps[i].position] = true
+// dropRepeated records and removes each seenMessage whose ID occurs earlier. Sorting in place needs less memory than a set.
+func (s *scan) dropRepeated(seen []seenMessage) []seenMessage {
+	byPosition := func(a, b seenMessage) int { return cmp.Compare(a.position, b.position) }
+	slices.SortFunc(seen, func(a, b seenMessage) int { return cmp.Or(cmp.Compare(a.id, b.id), byPosition(a, b)) })
+	for i := 1; i < len(seen); i++ {
+		if seen[i].id == seen[i-1].id {
+			s.repeated[seen[i].position] = true
 		}
 	}
-	slices.SortFunc(stamps, byPosition)
-	return slices.DeleteFunc(stamps, func(m stamp) bool { return s.repeated[m.position] })
+	slices.SortFunc(seen, byPosition)
+	return slices.DeleteFunc(seen, func(m seenMessage) bool { return s.repeated[m.position] })
 }
 
 // fitTimes records the times that must change.
-func (s *scan) fitTimes(stamps []stamp, isThread bool) {
-	times := make([]int64, len(stamps))
-	for i, m := range stamps {
+func (s *scan) fitTimes(seen []seenMessage, isThread bool) {
+	times := make([]int64, len(seen))
+	for i, m := range seen {
 		times[i] = m.at
 	}
 	for i, at := range conversation.FitTimes(times, 0, s.now) {
@@ -133,7 +133,7 @@ func (s *scan) fitTimes(stamps []stamp, isThread bool) {
 			at = s.now
 		}
 		if at != times[i] {
-			s.adjusted[stamps[i].position] = at
+			s.adjusted[seen[i].position] = at
 		}
 	}
 }

@@ -2967,7 +2967,7 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\tPutObject\x12\x1e.kith.cluster.PutObjectRequest\x1a\x13.kith.cluster.Empty(\x01\x12B\n" +
 	"\tGetObject\x12\x1e.kith.cluster.GetObjectRequest\x1a\x13.kith.cluster.Chunk0\x01\x12F\n" +
 	"\fDeleteObject\x12!.kith.cluster.DeleteObjectRequest\x1a\x13.kith.cluster.Empty\x125\n" +
-	"\tSyncFiles\x12\x13.kith.cluster.Empty\x1a\x13.kith.cluster.EmptyB\x1fZ\x1dkith/actors/cluster/clusterpbb\x06proto3"
+	"\tSyncFiles\x12\x13.kith.cluster.Empty\x1a\x13.kith.cluster.EmptyB'Z%kith.example/actors/cluster/clusterpbb\x06proto3"
 
 var (
 	file_actors_cluster_clusterpb_cluster_proto_rawDescOnce sync.Once

@@ -2431,7 +2431,7 @@ const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
 	"counter_id(\x01@\x01\x90\x02\x01\x12I\n" +
 	"\x05Judge\x12\x17.kith.test.JudgeRequest\x1a\x18.kith.test.JudgeResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12P\n" +
 	"\x04Look\x12\x16.kith.test.LookRequest\x1a\x17.kith.test.LookResponse\"\x17\x8a\xb5\x18\x10\b\x02\x12\n" +
-	"counter_id@\x01\x90\x02\x01B\x1fZ\x1dkith/actors/entity/entitytestb\x06proto3"
+	"counter_id@\x01\x90\x02\x01B'Z%kith.example/actors/entity/entitytestb\x06proto3"
 
 var (
 	file_actors_entity_entitytest_counters_proto_rawDescOnce sync.Once

@@ -627,7 +627,7 @@ const file_actors_entity_entitytest_faulty_proto_rawDesc = "" +
 	"\x06Silent\x12\x1a.kith.faulty.SilentRequest\x1a\x1b.kith.faulty.FaultyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\tUnordered\x12\x1d.kith.faulty.UnorderedRequest\x1a\x1b.kith.faulty.FaultyResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12K\n" +
 	"\aAgeless\x12\x1b.kith.faulty.AgelessRequest\x1a\x1b.kith.faulty.FaultyResponse\"\x06\x8a\xb5\x18\x02\b\x01\x12M\n" +
-	"\aUnheard\x12\x1b.kith.faulty.UnheardRequest\x1a\x1b.kith.faulty.FaultyResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x1fZ\x1dkith/actors/entity/entitytestb\x06proto3"
+	"\aUnheard\x12\x1b.kith.faulty.UnheardRequest\x1a\x1b.kith.faulty.FaultyResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B'Z%kith.example/actors/entity/entitytestb\x06proto3"
 
 var (
 	file_actors_entity_entitytest_faulty_proto_rawDescOnce sync.Once

@@ -102,7 +102,7 @@ type Ad struct {
 	Topics []ChannelTopic_Topic `protobuf:"varint,4,rep,packed,name=topics,proto3,enum=kith.api.v1.ChannelTopic_Topic" json:"topics,omitempty"`
 	// Up to 20 ISO 639-1 codes, such as "en".
 	Languages []string `protobuf:"bytes,5,rep,name=languages,proto3" json:"languages,omitempty"`
-	// ISO 3166-1 codes, such as "NL", which match a user's phone prefix or IP address. Up to 50.
+	// ISO 3166-1 codes, such as "GB" but not "UK", which match a user's phone prefix or IP address. Up to 50.
 	Countries []string `protobuf:"bytes,6,rep,name=countries,proto3" json:"countries,omitempty"`
 	// Shows the ad only to the users from AddAudience. Edit cannot change it. It cannot be combined with topics,
 	// languages or countries, which could narrow the audience to one person.

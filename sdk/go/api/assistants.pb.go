@@ -29,11 +29,11 @@ const (
 	Grant_SCOPE_UNSPECIFIED Grant_Scope = 0
 	// The most recent messages of a conversation, or posts and comments of a tribe, within a time range.
 	Grant_CONVERSATION Grant_Scope = 1
-	// Individually selected messages.
+	// Up to 50 selected messages, such as search results.
 	Grant_MESSAGES Grant_Scope = 2
 	// The user's interests.
 	Grant_TAGS Grant_Scope = 3
-	// The user's location, rounded to 0.1 degrees.
+	// The user's location, rounded to 0.1 degrees. Not available for minors.
 	Grant_AREA Grant_Scope = 4
 	// The tribes and meetups recommended to the user.
 	Grant_RECOMMENDATIONS Grant_Scope = 5
@@ -839,7 +839,7 @@ func (x *StopAnswerResponse) GetSeq() uint64 {
 }
 
 // AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
-// while the answer is stalled.
+// every 10 seconds while no text arrives.
 type AnswerPending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The seq of the question.

@@ -1169,6 +1169,7 @@ func (*OwnBotsChanged) Descriptor() ([]byte, []int) {
 }
 
 // CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press.
+// A bot can answer one press several times, so use the first answer.
 type CallbackAnswered struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	QueryId string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`

@@ -199,7 +199,8 @@ const (
 	Right_SEND_VOICE  Right_Kind = 4
 	Right_SEND_FILES  Right_Kind = 5
 	Right_SEND_POLLS  Right_Kind = 6
-	Right_SEND_LINKS  Right_Kind = 7
+	// Links in plain text are detected heuristically, so "shop dot com" gets through.
+	Right_SEND_LINKS Right_Kind = 7
 	// Denying this right also prevents voting in polls.
 	Right_REACT Right_Kind = 8
 	// Comment on posts.

@@ -705,6 +705,9 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 //   - `case_id` for a file in a case's evidence or attachments
 //   - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
 //   - nothing else for the caller's own file or a sticker in a pack
+//
+// The web client hides a stranger's profile photo while their request is pending. After the request is declined or
+// withdrawn, the photo appears on the next visit, as it would for any stranger.
 type FilePlace struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ref   string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`

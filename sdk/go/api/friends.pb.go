@@ -540,7 +540,8 @@ type FriendQuestion struct {
 	// The correct answer, at most 100 characters. Set it only for the ANSWER rule. Comparison ignores case
 	// and spaces, and the answer is never returned.
 	Answer string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
-	// An optional image to show with the question: the ref of a file that the caller uploaded.
+	// An optional image to show with the question: the ref of a file that the caller uploaded. It is deleted
+	// with its question, unless it is used elsewhere. Anyone can see an adult's images.
 	Image         string `protobuf:"bytes,3,opt,name=image,proto3" json:"image,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1239,7 +1239,8 @@ func (x *InviteRequest) GetVia() uint64 {
 }
 
 // InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
-// result does not reveal who is subscribed, has left or is banned.
+// result does not reveal who is subscribed, has left or is banned. Otherwise, `refused` reveals that a user is
+// banned.
 type InviteResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Users who are now members, including existing members.
@@ -2676,7 +2677,7 @@ func (*SetRoleResponse) Descriptor() ([]byte, []int) {
 }
 
 // ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
-// every right that the change grants or removes.
+// every right that the change grants or removes. An admin who restricts a permission to the owner cannot undo that.
 type ChangeGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2850,8 +2851,7 @@ func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
 	return file_kith_api_v1_groups_proto_rawDescGZIP(), []int{42}
 }
 
-// DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
-// to the history that they could see before.
+// DissolveRequest deletes a conversation immediately and permanently.
 type DissolveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -3290,7 +3290,8 @@ func (x *GroupChanged) GetMaxMembers() uint32 {
 }
 
 // GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
-// the new photo.
+// the new photo. A photo is deleted when it is replaced, and when the chat is dissolved or its last member leaves.
+// A removed member who knows its ref can download it until then.
 type GroupPhotoChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

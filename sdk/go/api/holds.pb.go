@@ -76,7 +76,9 @@ func (DataCopy_State) EnumDescriptor() ([]byte, []int) {
 	return file_kith_api_v1_holds_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// A HoldScope selects the messages and attachments of a copy. Account data is always included.
+// A HoldScope selects the messages and attachments of a copy. Account data is always included. That covers devices,
+// contacts and the names of chats and files. A tribe includes its comments. Dates do not filter a chat's other
+// records, such as reactions.
 type HoldScope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Up to 100, each with its threads. Empty means all of the user's conversations.
@@ -141,6 +143,10 @@ func (x *HoldScope) GetUntil() int64 {
 }
 
 // A DataCopy is a user's data export, stored in a case. Download it from GET /v1/cases/<case_id>/copies/<id>.
+//
+// If the server stops or file storage is down, writing starts over, at intervals of up to 15 minutes, and the server
+// logs each failure. The audit log records each download as "case.download" before it starts. The server aborts the
+// download of a corrupt copy.
 type DataCopy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The seq of the decision that created it.

@@ -768,7 +768,7 @@ func (x *LiveMoved) GetPoint() *LivePoint {
 
 // CameNear is sent to two users who can see each other's live locations when they come within either
 // user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
-// users have moved closer since the last one.
+// users have moved closer since the last one. The first alert can be up to a minute late.
 type CameNear struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The seq of the live location that moved.

@@ -23,8 +23,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
-// usernames are always visible, so that users can be told apart.
+// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names are
+// always visible, so that users can be told apart. Friend lists and dates of birth are never shared.
 type PrivacyAction int32
 
 const (
@@ -49,7 +49,7 @@ const (
 	PrivacyAction_SEE_FOLLOWS PrivacyAction = 9
 	// See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply.
 	PrivacyAction_SEE_BIO PrivacyAction = 10
-	// See the phone number, if the user added it to their profile.
+	// See the phone number, if the user added it to their profile. Only then is it stored unhashed, like a bio.
 	PrivacyAction_SEE_NUMBER PrivacyAction = 11
 	// See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
 	// conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they

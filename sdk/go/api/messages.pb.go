@@ -94,13 +94,16 @@ type CallRecord_Outcome int32
 
 const (
 	CallRecord_OUTCOME_UNSPECIFIED CallRecord_Outcome = 0
-	CallRecord_COMPLETED           CallRecord_Outcome = 1
+	// The call was answered, and a participant hung up.
+	CallRecord_COMPLETED CallRecord_Outcome = 1
 	// No one answered.
 	CallRecord_MISSED CallRecord_Outcome = 2
 	// The caller hung up before the answer.
 	CallRecord_CANCELED CallRecord_Outcome = 3
+	// The called user declined.
 	CallRecord_DECLINED CallRecord_Outcome = 4
-	CallRecord_BUSY     CallRecord_Outcome = 5
+	// The called user was in another call.
+	CallRecord_BUSY CallRecord_Outcome = 5
 	// The call was answered, but a device could not connect or stopped responding.
 	CallRecord_FAILED CallRecord_Outcome = 6
 )
@@ -755,7 +758,8 @@ type SendResponse struct {
 	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	// Unix milliseconds.
 	At int64 `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
-	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content.
+	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+	// does not repeat it, because a stored reply must not outlive a revoked text.
 	Rewritten     bool `protobuf:"varint,105,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2771,7 +2775,7 @@ func (x *Text) GetPreview() *Link {
 type TextEntity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "bold", "italic", "underline", "strike", "spoiler", "code", "pre" (a code block), "quote", "link",
-	// "mention" or "hashtag". Unknown types are delivered unchanged.
+	// "mention", "mention_all" or "hashtag". Unknown types are delivered unchanged.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// The start of the range.
 	Offset uint32 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
@@ -3574,7 +3578,9 @@ func (x *Sticker) GetPack() string {
 	return ""
 }
 
-// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too.
+// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too. Never load
+// its image from another server. The image is one of the sender's files: it counts toward their quota, is in their
+// data export, and its message is deleted when their account is erased.
 type Link struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The page's address.
@@ -3790,7 +3796,9 @@ func (x *LiveLocation) GetSeconds() uint32 {
 	return 0
 }
 
-// A Contact is a card for a person. The sender supplies its content, and the server does not verify it.
+// A Contact is a card for a person. The sender supplies its content, and the server does not verify it. It needs a
+// name, and a phone number, a user ID or both. It gives no access: the user's privacy rules still decide who can
+// see their profile or message them.
 type Contact struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.

@@ -2060,7 +2060,8 @@ func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
 
 // OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
 // message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
-// signal, its next sync reports the dialog as changed.
+// signal, its next sync reports the dialog as changed. It is a signal, because an event would reveal a restriction
+// to every member.
 type OwnRightsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

@@ -1007,9 +1007,9 @@ func (*PushGivenUp) Descriptor() ([]byte, []int) {
 	return file_kith_api_v1_push_proto_rawDescGZIP(), []int{18}
 }
 
-// PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
-// and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
-// sender nor text.
+// PushSettings are a user's notification preferences. The zero values are the defaults. Hidden chats are never
+// pushed, and a message request is pushed once, without its text. In a chat where the user is discreet,
+// notifications show neither sender nor text.
 type PushSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Turns off everything except security alerts, which ignore all settings but `language`.

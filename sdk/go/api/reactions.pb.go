@@ -25,7 +25,7 @@ const (
 
 // ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
 // fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
-// reactions.
+// reactions. Compare with the form that the server returns, not the one that you sent.
 type ReactRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`

@@ -95,10 +95,15 @@ type SearchFilter struct {
 	// The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
 	// and link titles, ignoring case and accents.
 	//
-	// English and Russian words also match their inflected forms, and words of 3 or more letters match as
+	// English, Russian and Arabic words also match their inflected forms, and words of 3 or more letters match as
 	// prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
 	// marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
 	// first letter, in each word of 4 or more letters.
+	//
+	// A link with a preview matches by title and URL, and a text link only by its visible text. Spoilers are not
+	// searched. Regional synonyms, such as 软件 and 軟體, do not match, and Hebrew prefix particles are not removed from
+	// the query. False matches occur if a word's first letter looks like an Arabic or Hebrew particle, and for about
+	// 40 pairs of simplified characters that share a traditional form, such as 象 and 像.
 	Words string `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
 	// The author's user ID.
 	From string `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`

@@ -26,6 +26,8 @@ var MessagesEdit = Method[EditRequest, EditResponse]{MethodInfo{Name: "Messages.
 // limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any
 // message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each
 // other's messages.
+//
+// The event does not reach former members, so their devices keep the message.
 var MessagesRevoke = Method[RevokeRequest, RevokeResponse]{MethodInfo{Name: "Messages.Revoke"}}
 
 // MessagesDelete deletes up to `history_page` messages for the caller only, and sends MessagesHidden to the
@@ -37,6 +39,10 @@ var MessagesDelete = Method[DeleteRequest, DeleteResponse]{MethodInfo{Name: "Mes
 // caller's devices. Rejoining does not restore them. Current and former members can call it. For tribes,
 // pages, comments and rooms, it fails with `clear_history_unsupported`. To clear a direct conversation for
 // both users, call Directs.Clear.
+//
+// The messages also leave the caller's search results, shared files and data exports. Offline devices get `reset`
+// for the dialog in their next sync. After a member clears a chat, live events no longer embed quotes of older
+// messages.
 var MessagesClearHistory = Method[ClearHistoryRequest, ClearHistoryResponse]{MethodInfo{Name: "Messages.ClearHistory"}}
 
 // MessagesForward copies up to `max_forwards` messages to another conversation. The caller must be able to read
@@ -77,6 +83,8 @@ var AssistantsText = Method[AnswerTextRequest, AnswerTextResponse]{MethodInfo{Na
 // AssistantsReceipt reports which data was sent to the model for an answer. Anyone who can read the answer may
 // call it, but only the asker sees every source. Other callers see their own messages and the cited
 // sources, and get empty entries for the rest.
+//
+// By comparing the receipt with the chat, the asker can work out whose messages were omitted, but not why.
 var AssistantsReceipt = Method[AnswerReceiptRequest, AnswerReceipt]{MethodInfo{Name: "Assistants.Receipt", Query: true}}
 
 // AssistantsStop ends an answer early and keeps the text generated so far. The caller must be the asker or have
@@ -86,7 +94,19 @@ var AssistantsStop = Method[StopAnswerRequest, StopAnswerResponse]{MethodInfo{Na
 
 // AssistantsGrant allows an assistant to read certain data when it answers the caller. It replaces an existing
 // grant with the same scope and conversation. In a group, the assistant uses only grants for that group,
-// because all members see the answer.
+// because all members see the answer. It also skips the messages and threads that some members, or a
+// public group's visitors, cannot read.
+//
+// The model receives each message's text, including spoilers, its link, and the first word of its author's
+// name. For a meetup, it also receives the dates, but never the location.
+//
+// The context of one question is limited to the assistant's `context_bytes` and 500 messages. Comments can
+// use half of it, plus any space that posts leave unused. A model can read or search only the latest 100
+// comments on each of the latest 100 posts that have comments.
+//
+// A mention of a user whom the asker does not know becomes "somebody", unless that user's own message appears
+// earlier in the context. Members of the same open tribe count as strangers. A name in plain text is not a
+// mention, and is sent to the model.
 //
 // It fails with `assistant_consent_required` if the caller has not consented to the purpose
 // "assistants", and with `too_many_grants` if the caller already has 20 grants.
@@ -95,18 +115,29 @@ var AssistantsStop = Method[StopAnswerRequest, StopAnswerResponse]{MethodInfo{Na
 var AssistantsGrant = Method[GrantRequest, GrantResponse]{MethodInfo{Name: "Assistants.Grant"}}
 
 // AssistantsRevoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and
-// their text is discarded. Earlier answers that used it are no longer included in the model's context.
+// their text is discarded. Finished answers that used it stay in the conversation, but are never sent to
+// the model again.
+//
+// An answer is part of the model's context only while the question holds all of that answer's grants. A
+// follow-up question therefore cannot refer to an answer that used a single-use grant or another member's grant.
+// The asker and the authors of all its sources must also still allow SHOW_TO_ASSISTANT, including the sources of
+// earlier answers that it built on. Forwarded answers, and answers with more than 400 source authors, are never sent.
 var AssistantsRevoke = Method[RevokeGrantRequest, RevokeGrantResponse]{MethodInfo{Name: "Assistants.Revoke", Always: true}}
 
 // AssistantsGrants returns the caller's active grants, newest first.
 var AssistantsGrants = Method[ListGrantsRequest, ListGrantsResponse]{MethodInfo{Name: "Assistants.Grants", Query: true}}
 
-// AssistantsUsage returns a page of the caller's usage records, one per question, newest first. Records expire
-// after `assistant_record_ttl`.
+// AssistantsUsage returns a page of the caller's usage records, one per question, newest first. A record has the
+// time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`.
+//
+// A record includes the text of the question and the answer only if an adult has given the
+// "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or
+// deletes the question. Text is never recorded for questions in groups, protected or disappearing
+// questions, or answers that are based on other users' messages.
 var AssistantsUsage = Method[ListUsageRequest, ListUsageResponse]{MethodInfo{Name: "Assistants.Usage", Always: true, Query: true}}
 
-// AssistantsAudit returns a page of a user's usage records to a server key. The access is recorded in the user's
-// security log.
+// AssistantsAudit returns a page of a user's usage records to a server key with the `moderate` scope. The access is
+// recorded in the user's security log.
 //
 // HTTP only. Requires a server key.
 var AssistantsAudit = Method[AuditUsageRequest, ListUsageResponse]{MethodInfo{Name: "Assistants.Audit", HTTPOnly: true, ServerKey: true}}
@@ -147,7 +178,8 @@ var BotsChange = Method[ChangeBotRequest, ChangeBotResponse]{MethodInfo{Name: "B
 var BotsDelete = Method[DeleteBotRequest, DeleteBotResponse]{MethodInfo{Name: "Bots.Delete"}}
 
 // BotsMenu returns the bots of a direct conversation or group with their commands, and the caller's reply
-// keyboard. Call it again after a message with any markup other than an inline keyboard.
+// keyboard. Call it if DialogInfo has `bots`, and again after a message with any markup other than an inline
+// keyboard.
 var BotsMenu = Method[BotMenuRequest, BotMenuResponse]{MethodInfo{Name: "Bots.Menu", Query: true}}
 
 // BotsPress sends a button press to a bot, which learns the caller's name and username. The bot has 15
@@ -184,7 +216,7 @@ var InlineList = Method[ListInlineBotsRequest, ListInlineBotsResponse]{MethodInf
 // the type of the chat, but not which chat it is.
 //
 // It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
-// seconds, or when the caller's next query replaces it.
+// seconds, or when the caller's next query replaces it. In a cluster, a change of leader also fails it.
 //
 // HTTP only.
 var InlineQuery = Method[InlineQueryRequest, InlineQueryResponse]{MethodInfo{Name: "Inline.Query", HTTPOnly: true}}
@@ -195,7 +227,8 @@ var InlineQuery = Method[InlineQueryRequest, InlineQueryResponse]{MethodInfo{Nam
 var InlineThumbnail = Method[InlineThumbnailRequest, InlineThumbnailResponse]{MethodInfo{Name: "Inline.Thumbnail", HTTPOnly: true}}
 
 // InlinePrepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
-// the result has a file, Prepare stores a copy as one of the caller's files.
+// the result has a file, Prepare stores a copy as one of the caller's files. The copy counts toward their
+// quota, and stays if the bot's original is deleted.
 //
 // HTTP only.
 var InlinePrepare = Method[PrepareInlineResultRequest, InlineMessage]{MethodInfo{Name: "Inline.Prepare", HTTPOnly: true}}
@@ -207,16 +240,27 @@ var TranslationsCapabilities = Method[TranslationCapabilitiesRequest, Translatio
 
 // TranslationsTranslate translates the text or caption of a message or post that the caller can read. To translate a
 // whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
-// render it as plain text.
+// render it as plain text. The provider receives each mention as the first word of a name or "somebody".
+// Spoilers are not translated.
+//
+// Results are cached per message in memory for 24 hours. A cached result takes as long as the original request,
+// including any time spent loading a model, because a faster reply would reveal that someone has read the message.
 //
 // It fails with `translation_consent_required` without the "translation" consent, and with
-// `daily_translation_limit_reached` beyond `translated_chars_per_day`.
+// `daily_translation_limit_reached` beyond `translated_chars_per_day`. A failed request still uses
+// quota, unless the provider was down.
 //
 // HTTP only.
 var TranslationsTranslate = Method[TranslateRequest, TranslateResponse]{MethodInfo{Name: "Translations.Translate", HTTPOnly: true}}
 
 // TranslationsTranscribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
 // the audio track. The caller must be able to read the message, and the call can take several minutes.
+//
+// Voice messages in AAC (ADTS), FLAC or Vorbis format are not supported. A video must be MP4, QuickTime or
+// WebM with AAC or Opus audio, and cannot be part of an album or a post.
+//
+// Each call that loads a recording uses at least 10 seconds of quota. The duration comes from audio frames or MP4
+// tables, without decoding, so a crafted file of up to 10 MB can contain more audio than is charged.
 //
 // It fails with `transcription_consent_required` without the "transcription" consent, and with
 // `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
@@ -234,9 +278,12 @@ var ProcessorsList = Method[ListProcessorsRequest, ListProcessorsResponse]{Metho
 // PaymentsForm returns an invoice with its payment provider and the caller's saved details.
 var PaymentsForm = Method[PaymentFormRequest, PaymentFormResponse]{MethodInfo{Name: "Payments.Form", Query: true}}
 
-// PaymentsBegin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
-// invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
-// address to the bot, which has 10 seconds to offer shipping options.
+// PaymentsBegin creates an order. It cancels the caller's unpaid order for the same invoice, and closes that order's
+// page. If a payment for the invoice is already on hold, it returns that order instead. For a flexible
+// invoice, it sends the address to the bot, which has 10 seconds to offer shipping options.
+//
+// It rejects a name, email address or shipping address that contains a card number. A user can start 100
+// orders per day, and save cards with 50 sellers.
 var PaymentsBegin = Method[BeginPaymentRequest, BeginPaymentResponse]{MethodInfo{Name: "Payments.Begin"}}
 
 // PaymentsCheckout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
@@ -271,7 +318,7 @@ var PremiumGet = Method[GetPremiumRequest, GetPremiumResponse]{MethodInfo{Name: 
 var PremiumSubscribe = Method[SubscribePremiumRequest, SubscribePremiumResponse]{MethodInfo{Name: "Premium.Subscribe", HTTPOnly: true}}
 
 // PremiumSetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
-// end of the paid period.
+// end of the paid period. A subscription's card cannot be changed: cancel, and subscribe again after the period.
 //
 // HTTP only.
 var PremiumSetRenewal = Method[SetPremiumRenewalRequest, SetPremiumRenewalResponse]{MethodInfo{Name: "Premium.SetRenewal", Always: true, HTTPOnly: true}}
@@ -296,6 +343,10 @@ var SponsoredGet = Method[GetSponsoredRequest, GetSponsoredResponse]{MethodInfo{
 
 // SponsoredRecord reports what the caller did with an ad. The server stores only daily totals, which ads the
 // caller has hidden, and which prepaid ads they have seen. It ignores an ad that Get would not return.
+// A hidden or reported ad is not shown to the caller again.
+//
+// Each node counts a user's view or click at most once every 5 minutes, and stores its totals once a minute, so a
+// crash loses the last minute.
 //
 // HTTP only.
 var SponsoredRecord = Method[RecordSponsoredRequest, RecordSponsoredResponse]{MethodInfo{Name: "Sponsored.Record", HTTPOnly: true}}
@@ -309,25 +360,31 @@ var SponsoredSetTopic = Method[SetChannelTopicRequest, SetChannelTopicResponse]{
 // AdsList returns the tenant's offer and the caller's orders, newest first.
 var AdsList = Method[ListAdsRequest, ListAdsResponse]{MethodInfo{Name: "Ads.List", Query: true}}
 
-// AdsCreate stores a draft at the current price. Its budget cannot change afterward.
+// AdsCreate stores a draft at the current price. Its budget cannot change afterward. A draft must be paid within
+// 30 days. A user can have 20 orders, and create 10 per day. Known minors cannot buy ads.
 var AdsCreate = Method[CreateAdRequest, CreateAdResponse]{MethodInfo{Name: "Ads.Create"}}
 
-// AdsEdit replaces an ad. A running ad stops until staff approve it again. Edit fails with `ad_status_conflict`
-// unless the status is DRAFT, RUNNING or REJECTED.
+// AdsEdit replaces an ad. A running ad stops until staff approve it in a new case, and there is no new charge.
+// Edit fails with `ad_status_conflict` unless the status is DRAFT, RUNNING or REJECTED.
 var AdsEdit = Method[EditAdRequest, EditAdResponse]{MethodInfo{Name: "Ads.Edit"}}
 
 // AdsAddAudience adds the owners of phone numbers to the audience of a draft, until Pay makes the audience
 // final. It stores no hashes, and does not report which or how many matched.
 var AdsAddAudience = Method[AddAdAudienceRequest, AddAdAudienceResponse]{MethodInfo{Name: "Ads.AddAudience"}}
 
-// AdsDelete stops and deletes an order. It releases a hold on the card, or refunds the unspent budget.
+// AdsDelete stops and deletes an order. It closes an open case, and releases a hold on the card or refunds the
+// unspent budget. Deleting the account does the same.
 var AdsDelete = Method[DeleteAdRequest, DeleteAdResponse]{MethodInfo{Name: "Ads.Delete"}}
 
 // AdsPay returns the URL of the provider's checkout page for a draft. It returns the same URL until that page is
 // paid or expires. The budget is put on hold, and charged when staff approve the ad.
 //
-// With `audience_only`, it fails with `ad_audience_incomplete` until at least `max_viewers` numbers are uploaded.
-// Otherwise, it makes the audience final.
+// An order has one checkout at a time, so it is charged once, even from two devices. If the hold expires before
+// the approval, the ad becomes a draft with `hold_expired`, and runs once it is paid again.
+//
+// With `audience_only`, it fails with `ad_audience_incomplete` until at least `max_viewers` numbers, and at least
+// `sponsored_min_audience`, are uploaded. Otherwise, it makes the audience final. If too few numbers match, it
+// then fails with `ad_audience_too_small` before any payment, and the advertiser must create a new ad.
 //
 // HTTP only.
 var AdsPay = Method[PayAdRequest, PayAdResponse]{MethodInfo{Name: "Ads.Pay", HTTPOnly: true}}
@@ -349,8 +406,8 @@ var ChannelsChange = Method[ChangeChannelRequest, ChangeChannelResponse]{MethodI
 // the user who added them.
 var ChannelsView = Method[ViewRequest, ViewResponse]{MethodInfo{Name: "Channels.View"}}
 
-// ChannelsViews returns the view counts of up to 100 channel posts. The caller must be a subscriber. For tribes
-// and pages, see Posts.View.
+// ChannelsViews returns the view counts of up to 100 channel posts. The caller must be a subscriber, unless the
+// channel is public. For tribes and pages, see Posts.View.
 var ChannelsViews = Method[ViewsRequest, ViewsResponse]{MethodInfo{Name: "Channels.Views", Query: true}}
 
 // MarksSet assigns or removes a user's mark. Only the operator can call it, with `kith mark` or a server key
@@ -436,6 +493,9 @@ var DialogsMarkUnread = Method[MarkUnreadRequest, MarkUnreadResponse]{MethodInfo
 //
 // It fails with `recipient_blocked` if the caller has blocked the user, and with
 // `too_many_message_requests` beyond `max_requests_per_day`.
+//
+// A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their
+// limit of messages, which they can notice.
 var DirectsOpen = Method[OpenDirectRequest, OpenDirectResponse]{MethodInfo{Name: "Directs.Open"}}
 
 // DirectsAccept accepts a message request and moves it to the caller's chat list. Replying, reacting or calling
@@ -445,7 +505,8 @@ var DirectsAccept = Method[AcceptDirectRequest, AcceptDirectResponse]{MethodInfo
 // DirectsDecline declines a message request, or deletes the caller's dialog with a user they have blocked. The
 // other user is not notified, and their messages are not delivered until the caller opens the
 // conversation again. In both cases, the history is permanently deleted for the caller. For an open
-// conversation, it fails with `not_message_request`.
+// conversation, it fails with `not_message_request`. The caller can then no longer revoke their messages in it.
+// After an unblock, the chat returns empty, with any auto-delete timer that the blocked user has set.
 var DirectsDecline = Method[DeclineDirectRequest, DeclineDirectResponse]{MethodInfo{Name: "Directs.Decline"}}
 
 // DirectsClear deletes the history of a direct conversation for both users, and sends MessagesExpired to their
@@ -453,7 +514,8 @@ var DirectsDecline = Method[DeclineDirectRequest, DeclineDirectResponse]{MethodI
 // the caller keeps their history but cannot forward it; the caller cannot detect this.
 //
 // Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with
-// `clear_history_disabled`. A conversation with an assistant can always be cleared.
+// `clear_history_disabled`. A conversation with an assistant can always be cleared. Clearing has no policy key of
+// its own, which could contradict the keys for revoking messages.
 var DirectsClear = Method[ClearDirectRequest, ClearDirectResponse]{MethodInfo{Name: "Directs.Clear"}}
 
 // PersonalLinksGet returns the caller's link.
@@ -517,6 +579,10 @@ var GroupsMembers = Method[GroupMembersRequest, GroupMembersResponse]{MethodInfo
 // GroupsActivity lists the changes that clients show between messages, such as joins and renames, newest
 // first. The caller must be a member, and gets only the changes within their visible history. Channels
 // and large groups do not record who joined or left, and tribes record nothing.
+//
+// Call it for the range of seqs on screen, and sort its items among the messages by `seq`. Call it again after a
+// reconnect, a membership event, GroupChanged, GroupPhotoChanged, MessagesHidden or MessagesExpired. Items are
+// never unread and send no notifications. Each is deleted when the message after it expires.
 var GroupsActivity = Method[GroupActivityRequest, GroupActivityResponse]{MethodInfo{Name: "Groups.Activity", Query: true}}
 
 // GroupsInvite adds users to a conversation or sends them invitations. It requires the INVITE right.
@@ -528,6 +594,9 @@ var GroupsActivity = Method[GroupActivityRequest, GroupActivityResponse]{MethodI
 //
 // If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a
 // join request, and bots and assistants are refused.
+//
+// An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the
+// block from that.
 var GroupsInvite = Method[InviteRequest, InviteResponse]{MethodInfo{Name: "Groups.Invite"}}
 
 // GroupsAdd makes up to `max_invites` users members immediately, without invitations or daily limits. It requires
@@ -575,7 +644,8 @@ var GroupsDecline = Method[DeclineInvitationRequest, DeclineInvitationResponse]{
 // a regular member. Members who were added and have never written are chosen last, and never in a
 // channel or an open group. Members who have blocked the caller are skipped, as are non-admins who have
 // blocked the user who added them. If no remaining member qualifies, Leave fails with
-// `owner_cannot_leave`.
+// `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks.
+// Erasing the owner's account follows the same rules.
 var GroupsLeave = Method[LeaveRequest, LeaveResponse]{MethodInfo{Name: "Groups.Leave"}}
 
 // GroupsRemove removes a user from a conversation and, unless `no_ban` is set, bans them. It requires the BAN
@@ -597,6 +667,9 @@ var GroupsUnban = Method[UnbanRequest, UnbanResponse]{MethodInfo{Name: "Groups.U
 // member's privacy settings must also allow the caller to add them to groups:
 //   - The member was added to a channel or an open group, and has never written in it.
 //   - The member has blocked the user who added them.
+//
+// The error can therefore reveal a block. Roles from before a block remain, and a second account can still
+// promote a member who joined by themselves.
 var GroupsSetRole = Method[SetRoleRequest, SetRoleResponse]{MethodInfo{Name: "Groups.SetRole"}}
 
 // GroupsChange updates a conversation's name, photo, announcement or settings. It requires CHANGE_INFO for the
@@ -613,6 +686,9 @@ var GroupsChange = Method[ChangeGroupRequest, ChangeGroupResponse]{MethodInfo{Na
 // Making a chat public turns off `history_hidden`, and changes the join rule INVITED to OPEN. Making it
 // private sets the join rule to INVITED. A chat also becomes private if someone else claims its new
 // username at the same moment.
+//
+// The username is also released when the chat is dissolved or its last member leaves. Others can claim it 30
+// minutes later.
 var GroupsSetUsername = Method[SetGroupUsernameRequest, SetGroupUsernameResponse]{MethodInfo{Name: "Groups.SetUsername"}}
 
 // GroupsDissolve permanently deletes a conversation for everyone, with all its messages, threads and files. Nobody can read
@@ -647,6 +723,10 @@ var GroupsDeleteRole = Method[DeleteCustomRoleRequest, DeleteCustomRoleResponse]
 //
 // Members can always remove their own roles. However, the rights that a role denies stay denied if the
 // member removes it themselves, or leaves and rejoins.
+//
+// At most 100 members can have a moderator role. Members cannot be listed or counted by role, and other
+// moderators see a new role or title only after they reload the member list. Two colluding moderators can remove
+// a role from one of them, if that one leaves and rejoins as a member.
 var GroupsAssignRoles = Method[AssignRolesRequest, AssignRolesResponse]{MethodInfo{Name: "Groups.AssignRoles"}}
 
 // GroupsSetTitle sets the title of the caller or of a member they outrank. It requires MANAGE_ROLES, except
@@ -667,7 +747,8 @@ var GroupsRestrict = Method[RestrictMemberRequest, RestrictMemberResponse]{Metho
 // or the invite link requires approval. Calling it again replaces the request's text.
 //
 // Requests expire after 30 days, and a user can have up to 20 pending (`too_many_own_join_requests`).
-// After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`).
+// After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`). A conversation
+// holds 500 pending requests, which an attacker with many accounts can fill.
 var GroupsAskToJoin = Method[AskToJoinRequest, AskToJoinResponse]{MethodInfo{Name: "Groups.AskToJoin"}}
 
 // GroupsWithdrawRequest cancels the caller's pending join request.
@@ -712,6 +793,10 @@ var ModesSetDiscreet = Method[SetDiscreetRequest, SetDiscreetResponse]{MethodInf
 //
 // In a direct conversation, each user has their own setting, and protection applies while either is on.
 // The caller's setting does not affect a peer who has not replied yet or had already blocked the caller.
+//
+// Replying applies the peer's protection to earlier messages too. In a group, protection also covers the messages
+// that former members can still read, so they can detect it. A user's export includes only their own messages
+// from a protected conversation.
 var ModesSetProtected = Method[SetProtectedRequest, SetProtectedResponse]{MethodInfo{Name: "Modes.SetProtected"}}
 
 // RoomsCreate creates a room owned by the caller. Any user may call it.
@@ -734,7 +819,8 @@ var RoomsChange = Method[ChangeRoomRequest, ChangeRoomResponse]{MethodInfo{Name:
 // RoomsDissolve deletes a room and unsubscribes all its occupants. Only the owner may call it.
 var RoomsDissolve = Method[DissolveRoomRequest, DissolveRoomResponse]{MethodInfo{Name: "Rooms.Dissolve"}}
 
-// RoomsOwn returns a page of the rooms in which the caller is the owner or an admin.
+// RoomsOwn returns a page of the rooms in which the caller is the owner or an admin. It omits a room that the admin
+// can no longer enter. They keep the role, and can step down with SetStatus.
 var RoomsOwn = Method[OwnRoomsRequest, OwnRoomsResponse]{MethodInfo{Name: "Rooms.Own", Query: true}}
 
 // RoomsSend sends a text or custom message to a room's occupants. The caller must be in the room
@@ -752,7 +838,8 @@ var RoomsPeople = Method[RoomPeopleRequest, RoomPeopleResponse]{MethodInfo{Name:
 //
 // Admins and the owner may call it. Only the owner can offer roles or change an admin's status, but
 // admins can step down. ADMIN can be offered only to an occupant whom People lists, and OWNER only to an
-// admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer.
+// admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer. A room has at
+// most 99 admins.
 var RoomsSetStatus = Method[SetRoomStatusRequest, SetRoomStatusResponse]{MethodInfo{Name: "Rooms.SetStatus"}}
 
 // RoomsAnswerOffer accepts or declines the role offered to the caller. It fails with `room_offer_not_found`
@@ -887,6 +974,10 @@ var NoticesMarkPeopleSeen = Method[MarkPersonNoticesSeenRequest, MarkPersonNotic
 // MeetupsCreate publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
 // Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
 // are canceled.
+//
+// A tribe can have 100 upcoming meetups, or 300 including recently ended and canceled ones. Within each limit, 20
+// slots are reserved for moderators, and 20 for members who have no meetup yet. A member who is not a moderator can
+// have 20, including recently ended and canceled ones.
 var MeetupsCreate = Method[CreateMeetupRequest, CreateMeetupResponse]{MethodInfo{Name: "Meetups.Create"}}
 
 // MeetupsGet returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the
@@ -922,7 +1013,7 @@ var MeetupsCancel = Method[CancelMeetupRequest, CancelMeetupResponse]{MethodInfo
 //
 // An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
 // post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
-// they know.
+// they know. Unfriending or unfollowing the organizer does not delete it.
 var MeetupsAnswer = Method[AnswerMeetupRequest, AnswerMeetupResponse]{MethodInfo{Name: "Meetups.Answer"}}
 
 // MeetupsAttendees lists the users with a given RSVP state, in the order in which they responded. The organizer
@@ -958,6 +1049,9 @@ var CalendarsClose = Method[CloseCalendarRequest, CloseCalendarResponse]{MethodI
 //
 // Minors can search only for tribes, groups and channels, and cannot filter by district
 // (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
+//
+// There is no stemming, typo tolerance, or sorting by relevance or distance. Only about 80 words of a meetup are
+// indexed. Listings that are hidden from the caller shorten a page, whose cursor can reveal their position.
 var DiscoveryFind = Method[DiscoverRequest, DiscoverResponse]{MethodInfo{Name: "Discovery.Find"}}
 
 // DiscoveryRecommend suggests tribes that the caller has not joined, public posts and meetups, and optionally people, and
@@ -965,6 +1059,9 @@ var DiscoveryFind = Method[DiscoverRequest, DiscoverResponse]{MethodInfo{Name: "
 // "recommendations". Suggestions are based on the caller's interests and feedback (SetFeedback), and on the tags and
 // areas of the caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
 // the tribes in the caller's browsing history (Browsing.List).
+//
+// The history contributes the 10 most viewed tribes that the caller has not joined, with the reason VIEWED. Deleting
+// entries or withdrawing the consent applies to the next request, but a paused history stays in use.
 var DiscoveryRecommend = Method[RecommendRequest, RecommendResponse]{MethodInfo{Name: "Discovery.Recommend"}}
 
 // DiscoverySetFeedback records whether the caller is interested in a tribe, post, meetup or person. Nobody else sees it.
@@ -973,6 +1070,10 @@ var DiscoveryRecommend = Method[RecommendRequest, RecommendResponse]{MethodInfo{
 //
 // It needs consent to "recommendations". The latest 500 entries are kept for `recommendation_feedback_ttl`, or until
 // the caller withdraws consent.
+//
+// Each of the latest 30 entries adds a point to the item's tags, or subtracts one. A tag with a positive score leads
+// to suggestions with the reason FEEDBACK. A tag at -3 or less leads to none, unless it is one of the caller's
+// interests. An entry about a person is deleted with that person's account.
 var DiscoverySetFeedback = Method[SetRecommendationFeedbackRequest, SetRecommendationFeedbackResponse]{MethodInfo{Name: "Discovery.SetFeedback"}}
 
 // DiscoveryListFeedback returns the caller's feedback, newest first, in pages of 20.
@@ -993,6 +1094,10 @@ var DiscoveryGetPage = Method[GetListedPageRequest, GetListedPageResponse]{Metho
 
 // FeedList returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
 // has muted or hidden. New posts do not shift later pages.
+//
+// A feed covers up to 1,000 tribes and pages. A request skips about 40,000 consecutive hidden posts, and then
+// returns an empty page, whose cursor can reveal a hidden post's time. Posts written while the server's clock was
+// ahead can be skipped or repeated.
 var FeedList = Method[ListFeedRequest, ListFeedResponse]{MethodInfo{Name: "Feed.List", Query: true}}
 
 // PagesOpen returns the ID of the caller's page, creating the page if necessary.
@@ -1034,7 +1139,8 @@ var PagesFollowers = Method[ListFollowersRequest, ListFollowersResponse]{MethodI
 // PagesFollowed lists the users that a user follows. The privacy rules of Followers apply.
 var PagesFollowed = Method[ListFollowedRequest, ListFollowedResponse]{MethodInfo{Name: "Pages.Followed", Query: true}}
 
-// PostsList returns the posts in a tribe or on a page that the caller can read, newest first.
+// PostsList returns the posts in a tribe or on a page that the caller can read, newest first. With a hashtag, a page
+// covers a fixed range of 4,096 to 8,192 events, so a rare hashtag gives empty pages.
 var PostsList = Method[ListPostsRequest, ListPostsResponse]{MethodInfo{Name: "Posts.List", Query: true}}
 
 // PostsOfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
@@ -1057,7 +1163,7 @@ var PostsAudience = Method[PostAudienceRequest, PostAudienceResponse]{MethodInfo
 var PostsChange = Method[ChangePostRequest, ChangePostResponse]{MethodInfo{Name: "Posts.Change"}}
 
 // PostsView records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
-// post.
+// post. The server trusts the client, which can claim a view of any post that it can read.
 //
 // Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
 // counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
@@ -1182,6 +1288,18 @@ var VaultDelete = Method[DeleteVaultItemRequest, DeleteVaultItemResponse]{Method
 // available after `export_delay` and stays available for `export_window`. If an export is already
 // pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
 // previous one fails with `export_requested_recently`.
+//
+// The export is not a consistent snapshot. It omits other users' files in channels and pages, and has a note in
+// place of a missing or inaccessible file. The connection closes early if the export is canceled, file storage
+// is down, or a message is revoked while its file is being written. The download must then start over.
+//
+// GET /v1/export fails with `export_not_found` if the export was never requested, was canceled or has expired,
+// with `export_not_ready` before its period, and with `export_download_denied` for a server key. It fails with
+// `export_download_in_progress` during another download by the user, and with `too_many_export_downloads` if the
+// server is busy; retry after the Retry-After delay.
+//
+// When all download slots are in use, a user who has not downloaded in the past hour replaces a download that is
+// slower than 256 KiB per second.
 var AccountsExport = Method[ExportRequest, ExportResponse]{MethodInfo{Name: "Accounts.Export", Always: true}}
 
 // AccountsGetExport returns the status of the caller's data export.
@@ -1252,6 +1370,14 @@ var ConsentsList = Method[ListConsentsRequest, ListConsentsResponse]{MethodInfo{
 var ConsentsHistory = Method[ConsentHistoryRequest, ConsentHistoryResponse]{MethodInfo{Name: "Consents.History", Always: true, Query: true}}
 
 // DevicesList returns the devices on which the caller is signed in.
+//
+// After `device_ttl`, a device's `added_at`, `signed_in`, `city` and network are deleted, even if it is still in
+// use.
+//
+// An app can report its `network_type` and `carrier` in the `installation` of a sign-in, and in the connect
+// `data`. Credentials.Log has the values at sign-in, and this list the latest. They are not verified, and are
+// dropped if `record_network_type` or `record_carrier` is off. The web client reports no carrier, and a network
+// type only if the browser provides it, as Chrome on Android does.
 var DevicesList = Method[ListDevicesRequest, ListDevicesResponse]{MethodInfo{Name: "Devices.List", Always: true, Query: true}}
 
 // DevicesSignOut signs out one of the caller's devices, or all except the current one. It closes their
@@ -1269,6 +1395,13 @@ var DevicesRequirements = Method[RequirementsRequest, RequirementsResponse]{Meth
 // DiagnosticsReport adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
 // `diagnostics_consent_required` without the "diagnostics" consent.
 //
+// A user can send each node one report per minute, in bursts of up to 20. A tenant's day holds 1,000
+// combinations of platform, version, metric and screen, and counts further ones without their version.
+//
+// Each node adds its sums to the totals once a minute, so a crash can lose that minute. Totals are kept for
+// `diagnostics_ttl`. The server does not store who sent a report, so totals are not in a data export, and remain
+// after a withdrawal of consent. If only a few users opt in, the operator may still guess who caused a count.
+//
 // HTTP only.
 var DiagnosticsReport = Method[ReportDiagnosticsRequest, ReportDiagnosticsResponse]{MethodInfo{Name: "Diagnostics.Report", HTTPOnly: true}}
 
@@ -1285,6 +1418,10 @@ var GuardiansShow = Method[ShowGuardianCodeRequest, ShowGuardianCodeResponse]{Me
 // GuardiansAccept makes the caller the guardian of the minor who created the code, replacing any previous
 // guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
 // device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
+//
+// Two users share a device if their tokens have the same `device` claim. Replacing a guardian needs a new code
+// from the minor. A user whom the minor has blocked can redeem a code only if the minor has no guardian.
+// Otherwise the code appears invalid, which can reveal the block if it works for another user.
 var GuardiansAccept = Method[AcceptGuardianRequest, AcceptGuardianResponse]{MethodInfo{Name: "Guardians.Accept"}}
 
 // GuardiansList returns the caller's guardian and the minors for whom the caller is the guardian.
@@ -1307,6 +1444,37 @@ var SignInMethods = Method[SignInMethodsRequest, SignInMethodsResponse]{MethodIn
 // SignInSendCode sends a 6-digit verification code to an email address or phone number. The code is valid for
 // 5 minutes. The response does not reveal whether the recipient has an account. Clients must handle
 // `proof_of_work` in the response, and the errors `code_resend_too_soon` and `sign_in_rate_limited`.
+//
+// The server normalizes `to`. A phone number becomes E.164, so "+44 (0)20 7946-0123" is "+442079460123", and is
+// rejected if it has no plus sign, has letters, or has an impossible length. An email address becomes lowercase
+// with an ASCII domain (UTS 46), so "Ann@Bücher.example" is "ann@xn--bcher-kva.example". It is rejected if it
+// has quotes, "%", "!" or non-ASCII characters before the "@". Numbers and codes can use the digits of any
+// script.
+//
+// After `codes_per_day` codes for one recipient, new devices share one 16-digit code (`long_code`), so that
+// strangers cannot use up the owner's codes. Signing in with it is unusual. Another is sent only after it is
+// used, or after 6 hours. After six in a day, the limit is one per hour. ann+1@example.org and ann+2@example.org
+// have separate limits, because a shared one would let strangers lock the owner out. Only `codes_per_address`
+// and `mail_codes_per_day` limit what one mailbox receives.
+//
+// If the response has `existing_accounts_only`, ask new users to try again later. To hide who has an account,
+// such a response always takes 6 seconds, and does not report a failed delivery.
+//
+// To solve a proof of work, parse it as JSON and pass it to an ALTCHA library, with the algorithm
+// PBKDF2/SHA-256. Without a library, increment `counter` from 0 until PBKDF2 derives a key that starts with
+// `keyPrefix`. Its password is `nonce` followed by the counter as a big-endian uint32. Derive `keyLength` bytes,
+// using `salt` and `cost` iterations. Binary values are hex-encoded. The solution is the object {"counter": …,
+// "derivedKey": …}.
+//
+// With several regions, SendCode and Finish can fail with `wrong_region` (continue at the parameter `url`;
+// `region` is its title), `region_unavailable` (the same, but that server is not responding, and no other
+// accepts the user) or `no_region`. SendCode returns these whether or not the recipient has an account. Set
+// `existing_account` for a user who has an account here, also when a signed-in user verifies an email address or
+// their current number. An email address then always gets a code. A number of another region gets one only if it
+// has an account, as with `existing_accounts_only`. Finish still refuses to create an account.
+//
+// A failed delivery counts toward the budgets if it reached the provider, which may have sent the code anyway.
+// After a provider's outage, a recipient who needs the reserve may have to wait an hour.
 //
 // HTTP only. Requires no token.
 var SignInSendCode = Method[SendCodeRequest, SendCodeResponse]{MethodInfo{Name: "SignIn.SendCode", HTTPOnly: true, Open: true}}
@@ -1338,6 +1506,9 @@ var SignInFinish = Method[FinishSignInRequest, FinishSignInResponse]{MethodInfo{
 // SignInReset starts a reset of the second password, for a user who has lost both that password and their
 // recovery email. It requires the ticket from SecondFactor. All the account's devices are notified, and
 // can cancel the reset within `second_password_reset` (7 days by default).
+//
+// A phone number alone is not enough for a reset from a new device. The account then stays locked, and at the
+// end of the wait the number is released for use in a new account.
 //
 // HTTP only. Requires no token.
 var SignInReset = Method[ResetSignInRequest, ResetSignInResponse]{MethodInfo{Name: "SignIn.Reset", HTTPOnly: true, Open: true}}
@@ -1372,6 +1543,9 @@ var CredentialsList = Method[ListCredentialsRequest, ListCredentialsResponse]{Me
 // It requires the second factor if two-step verification is on, and otherwise any credential. A device
 // that is restricted after an unusual sign-in gets `device_not_trusted`.
 //
+// While the password is the recovery credential, a code cannot authorize credential changes. A code sent to the
+// recovery email can only turn off two-step verification.
+//
 // HTTP only.
 var CredentialsConfirm = Method[ConfirmIdentityRequest, ConfirmIdentityResponse]{MethodInfo{Name: "Credentials.Confirm", Always: true, HTTPOnly: true}}
 
@@ -1383,6 +1557,10 @@ var CredentialsConfirm = Method[ConfirmIdentityRequest, ConfirmIdentityResponse]
 // To change the phone number, first verify the old one by calling Confirm with `number`. If the old
 // number is lost, set `number_lost`; the change then takes effect after `new_number_delay`, and the old
 // number cannot undo it.
+//
+// A signed-in device can cancel that change with StopNewNumber. Verifying any code for the old number also
+// cancels it, even with a stolen SIM card, and so does signing out the device that requested it. Removing a
+// number is immediate, but adding the next one is then delayed in the same way.
 //
 // HTTP only.
 var CredentialsAdd = Method[AddCredentialRequest, AddCredentialResponse]{MethodInfo{Name: "Credentials.Add", HTTPOnly: true}}
@@ -1431,6 +1609,10 @@ var CredentialsStopNewNumber = Method[StopNewNumberRequest, StopNewNumberRespons
 // untrusted devices. It requires a proof of the recovery credential. With a server key, no proof is
 // needed and no devices are signed out.
 //
+// A recovery is pending while the device that started it is untrusted, and completes even if that device is
+// signed out. A removed recovery credential is restored at once, and replaces the current credential of its
+// type. After a recovery completes or is canceled, untrusted devices must wait 10 minutes to start another.
+//
 // HTTP only.
 var CredentialsStopReclaim = Method[StopReclaimRequest, StopReclaimResponse]{MethodInfo{Name: "Credentials.StopReclaim", Always: true, HTTPOnly: true}}
 
@@ -1441,6 +1623,11 @@ var CredentialsStopReclaim = Method[StopReclaimRequest, StopReclaimResponse]{Met
 var CredentialsFindUser = Method[FindUserByAddressRequest, FindUserByAddressResponse]{MethodInfo{Name: "Credentials.FindUser", HTTPOnly: true}}
 
 // CredentialsLog returns a page of the caller's security log, newest first.
+//
+// The log has sign-ins, suspensions, the reports that the caller sent, and changes to their profile, privacy
+// rules, consents and other account settings. An entry names the method, but not the new value or the reported
+// user. Entries are kept for `security_log_ttl`, and included in the data export. With tokens from an app's
+// backend, a sign-in is logged when a new device first connects and describes itself.
 var CredentialsLog = Method[SecurityLogRequest, SecurityLogResponse]{MethodInfo{Name: "Credentials.Log", Always: true, Query: true}}
 
 // TermsGet returns a version of the terms, and how it differs from the version that the caller last accepted.
@@ -1494,7 +1681,7 @@ var EncountersForget = Method[ForgetEncounterRequest, ForgetEncounterResponse]{M
 
 // LiveStart posts a live location message and ends the caller's previous live location in the conversation.
 // It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
-// send messages.
+// send messages. The message cannot be scheduled, edited or forwarded.
 //
 // It fails with `live_location_consent_required` until the caller consents to the purpose
 // "live_location" (Consents.Give). A user can share in 10 conversations at once
@@ -1571,6 +1758,9 @@ var NearbyRecheck = Method[RecheckNearbyRequest, RecheckNearbyResponse]{MethodIn
 
 // NearbySetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
 // can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
+//
+// If the policy key `gender_and_interests` is false, the server rejects genders and interests. Privacy.Get then
+// omits SEE_GENDER, and Consents.List omits `interests`, so that apps can hide these fields.
 var NearbySetFilters = Method[SetNearbyFiltersRequest, SetNearbyFiltersResponse]{MethodInfo{Name: "Nearby.SetFilters"}}
 
 // NearbyGetFilters returns the caller's filters.
@@ -1634,7 +1824,11 @@ var CallsListIncoming = Method[ListIncomingCallsRequest, ListIncomingCallsRespon
 var CallsServers = Method[CallServersRequest, CallServersResponse]{MethodInfo{Name: "Calls.Servers", HTTPOnly: true}}
 
 // CatchupMissed returns the most important messages in a range of one conversation. The range defaults to the
-// caller's unread messages. The caller must be able to read the conversation.
+// caller's unread messages. The caller must be able to read the conversation. It also reports how much each
+// member wrote.
+//
+// A question counts as unanswered unless the answer was sent as a reply. Topics and times are detected only in
+// English, Russian and Chinese. Mentions in comments appear only in Notices.List.
 var CatchupMissed = Method[MissedRequest, MissedResponse]{MethodInfo{Name: "Catchup.Missed", Query: true}}
 
 // CatchupOverview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that
@@ -1677,7 +1871,8 @@ var FilesShared = Method[SharedFilesRequest, SharedFilesResponse]{MethodInfo{Nam
 
 // FilesOpen opens a view-once image, after which the calling device can download it for one minute. Each
 // recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
-// with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
+// with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. On a slow
+// connection, download `size=medium` to finish in time.
 var FilesOpen = Method[OpenOnceRequest, OpenOnceResponse]{MethodInfo{Name: "Files.Open"}}
 
 // FilesOpenable reports whether the caller can still open a view-once image, without opening it.
@@ -1689,6 +1884,13 @@ var FilesOpenable = Method[OpenableRequest, OpenableResponse]{MethodInfo{Name: "
 // It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
 // with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
 // daily upload budget.
+//
+// Upload with tus HEAD and PATCH requests; in tus-js-client, set `uploadUrl`. Send the ID to the recipients only
+// after the upload is complete, because the file can change until then. Downloads support range requests.
+//
+// A file is deleted at the first midnight (UTC) after `encrypted_file_ttl` or `file_ttl`, whichever is shorter.
+// An unfinished upload is deleted within an hour after `upload_ttl`. `max_uploads` does not apply. Encrypted
+// files are not scanned or deduplicated.
 //
 // HTTP only.
 var EncryptedFilesBegin = Method[BeginEncryptedFileRequest, BeginEncryptedFileResponse]{MethodInfo{Name: "EncryptedFiles.Begin", HTTPOnly: true}}
@@ -1761,10 +1963,16 @@ var PinsList = Method[ListPinsRequest, ListPinsResponse]{MethodInfo{Name: "Pins.
 
 // PreviewsFetch returns the title, description and image of a web page. The image is stored as one of the
 // caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
-// limited to 5 seconds, 2 MiB and 3 redirects.
+// limited to 5 seconds and 10 redirects. Only the first 2 MiB of a page are read. An image must be a JPEG, PNG,
+// GIF or WebP of up to 8 MiB, and is reduced to 1,280 pixels.
 //
 // It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
-// `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
+// `too_many_link_previews` beyond 30 calls per minute, or 3 at once. A node runs 32 fetches at once.
+//
+// The server reads Open Graph tags, and falls back to Twitter Cards and the HTML title and description. A link to
+// an image shows that image. On a page without an Open Graph or Twitter title, a refresh within 10 seconds counts
+// as a redirect. The server runs no scripts, sends no user data, and keeps cookies only during one fetch. Its
+// User-Agent contains "Kithbot".
 //
 // HTTP only.
 var PreviewsFetch = Method[FetchPreviewRequest, FetchPreviewResponse]{MethodInfo{Name: "Previews.Fetch", HTTPOnly: true}}
@@ -1773,7 +1981,8 @@ var PreviewsFetch = Method[FetchPreviewRequest, FetchPreviewResponse]{MethodInfo
 // does not change `edited_at`. Use it when a message is sent before Fetch returns.
 //
 // A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
-// minute after the message was sent or edited.
+// minute after the message was sent or edited. Messages.Edit replaces the whole content, so include the preview
+// there to keep it.
 var PreviewsSet = Method[SetPreviewRequest, SetPreviewResponse]{MethodInfo{Name: "Previews.Set"}}
 
 // PreviewsSettings reports whether the server fetches previews for the caller.
@@ -1803,7 +2012,8 @@ var PushRegister = Method[RegisterPushRequest, RegisterPushResponse]{MethodInfo{
 var PushUnregister = Method[UnregisterPushRequest, UnregisterPushResponse]{MethodInfo{Name: "Push.Unregister", Always: true}}
 
 // PushSetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
-// To mute a single conversation, use Dialogs.SetMuted.
+// To mute a single conversation, use Dialogs.SetMuted. Restricting `preview` retracts the notifications that
+// reveal too much, except that browsers keep those for messages that the user has read.
 var PushSetSettings = Method[SetPushSettingsRequest, SetPushSettingsResponse]{MethodInfo{Name: "Push.SetSettings"}}
 
 // PushSetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
@@ -1820,6 +2030,9 @@ var PushSetForeground = Method[SetForegroundRequest, SetForegroundResponse]{Meth
 
 // PushSetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
 // large conversations push only mentions. The caller must be a member.
+//
+// When a conversation becomes large, or the caller turns this off, its notifications are retracted, except for
+// mentions. They could otherwise outlive their messages.
 var PushSetNotifyAll = Method[SetNotifyAllRequest, SetNotifyAllResponse]{MethodInfo{Name: "Push.SetNotifyAll"}}
 
 // PushGetNotifyAll returns the caller's SetNotifyAll setting for a conversation.
@@ -1845,7 +2058,10 @@ var ReactionsActors = Method[ReactionActorsRequest, ReactionActorsResponse]{Meth
 // RemindersSet creates or reschedules a reminder for a message that the caller can read. When it is due, the
 // caller's devices receive one ReminderDue event and a push notification. It fails with
 // `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
-// deleted first.
+// deleted first. For a comment, pass the ID of its thread.
+//
+// The push names the chat but omits the text, so an edit never has to retract it. It overrides muting, but is not
+// sent during quiet hours, for a hidden chat, or for a chat that the user has left.
 var RemindersSet = Method[SetReminderRequest, SetReminderResponse]{MethodInfo{Name: "Reminders.Set"}}
 
 // RemindersCancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder
@@ -1861,14 +2077,23 @@ var RemindersList = Method[ListRemindersRequest, ListRemindersResponse]{MethodIn
 //
 // Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
 // tribe or page are searched. Use Within to search the rest.
+//
+// A call covers at most 600 threads in total, or fewer if they are long. It does not cover tribes that the caller
+// has not joined, or the items and captions in a tribe's albums. Words that an edit adds are found once the edit
+// is indexed. If the caller has had more than 1,000 chats, they are searched in batches of 1,000, and results are
+// sorted only within each batch.
 var SearchMessages = Method[SearchMessagesRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Messages", Query: true}}
 
 // SearchWithin searches a single conversation that the caller can read. For a tribe or page, it covers both
-// posts and comments. Results are ordered as in Messages.
+// posts and comments. Results are ordered as in Messages. A page covers about 800 threads, and a dozen such pages
+// in a row can exhaust the caller's rate limit for a few seconds.
 var SearchWithin = Method[SearchWithinRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Within", Query: true}}
 
 // SearchNames searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
-// other user is found only by exact username, or with MemberDirectory.Search.
+// other user is found only by exact username, or with MemberDirectory.Search. Username lookups share
+// `name_lookups_per_minute` with Profiles.Find and Profiles.ClaimName, in bursts of up to three times that
+// number. Any single word in Latin script counts as a lookup. At the limit, the web client leaves strangers out
+// of the results.
 var SearchNames = Method[SearchNamesRequest, SearchNamesResponse]{MethodInfo{Name: "Search.Names", Query: true}}
 
 // SearchMembers searches the members of a group, channel or tribe by name. It finds only members whom
@@ -1938,6 +2163,9 @@ var TimersAutoDelete = Method[AutoDeleteRequest, AutoDeleteResponse]{MethodInfo{
 //
 // It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with
 // `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`.
+//
+// A message must be due at least 12 hours before its files expire. Slow mode postpones it until the wait ends.
+// The service message about a failure names neither the chat nor the reason.
 var TimersSchedule = Method[ScheduleRequest, ScheduleResponse]{MethodInfo{Name: "Timers.Schedule"}}
 
 // TimersChangeScheduled edits, reschedules or immediately sends one of the caller's scheduled messages. The
@@ -1961,6 +2189,22 @@ var TypingType = Method[TypeRequest, TypeResponse]{MethodInfo{Name: "Typing.Type
 
 // AuditList returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
 // about the caller. With a filter, a page can be empty and still have a cursor.
+//
+// The actions are:
+//
+//   - "case.*": staff open, read, answer, move or decide a case, as in "case.decide.dismiss".
+//   - "sanction.lift", "account.restore": staff lift a sanction, or restore access to an account.
+//   - "service_message.*": a service message is counted, sent or canceled.
+//   - "staff.set", "staff.remove", "key.create", "key.revoke": a user's roles or a server key change.
+//   - "invitation.create", "invitation.revoke": an operator changes a one-time invitation.
+//   - "bot.create", "bot.token", "bot.payments", "bot.delete": an operator changes a bot.
+//   - "user.token": an operator runs `kith token`, or a command with `--as`.
+//   - Other "user.*", "conversation.*", "activity.watch": an operator exports, erases or marks a user, or views
+//     or changes data in the console or with `kith user`.
+//   - "files.remove", "messages.read": an operator removes files, or runs `kith tail --all --content`.
+//   - "user.suspend", "user.reinstate", "user.mark", "user.correct_age", "bot.delete", "conversation.delete",
+//     "sticker_pack.remove", "place.remove": a server key takes this action as the tenant.
+//   - "log.restore": the log is first used after a restore.
 var AuditList = Method[ListAuditRequest, ListAuditResponse]{MethodInfo{Name: "Audit.List", Query: true}}
 
 // AuditMine returns the latest actions that concern the caller, newest first. It omits open cases and
@@ -1973,12 +2217,23 @@ var AuditCheckpoint = Method[AuditCheckpointRequest, AuditCheckpointResponse]{Me
 
 // ServiceMessagesSend starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
 // need a second approver, so they are sent with Cases.Decide instead.
+//
+// A tenant can run 20 deliveries at once. Each reaches up to 500 users per second, or fewer with a long text, and
+// pauses while earlier batches are pending. The webhook receives `message.sent` for each recipient, but is not asked
+// to check the message. The record of a delivery is kept for `security_log_ttl`. For a list, it keeps neither the
+// text nor the user IDs, although an incident's case keeps its list.
 var ServiceMessagesSend = Method[SendServiceMessageRequest, SendServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Send"}}
 
 // ServiceMessagesGet returns a service message or a dry run, with its progress.
+//
+// An email counts in `emails_sent` once the SMTP server accepts it; later bounces are not processed. It counts in
+// `emails_failed` if the mailbox is rejected for good, the address is gone or unreadable, or SMTP is not configured.
+// Any other failure, including a refusal to relay, is retried for `task_retry_window` and then kept as a dead
+// letter. A crash can repeat an email, with the same Message-ID.
 var ServiceMessagesGet = Method[GetServiceMessageRequest, GetServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Get", Query: true}}
 
-// ServiceMessagesList returns service messages, newest first. It omits dry runs, so a page can be short.
+// ServiceMessagesList returns service messages, newest first. It omits dry runs, so a page can be short. It also omits the notices
+// that the server sends to single users by itself.
 var ServiceMessagesList = Method[ListServiceMessagesRequest, ListServiceMessagesResponse]{MethodInfo{Name: "ServiceMessages.List", Query: true}}
 
 // ServiceMessagesCancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled.
@@ -1991,7 +2246,7 @@ var ServiceMessagesGetSettings = Method[GetServiceSettingsRequest, GetServiceSet
 var ServiceMessagesSetSettings = Method[SetServiceSettingsRequest, SetServiceSettingsResponse]{MethodInfo{Name: "ServiceMessages.SetSettings", Always: true}}
 
 // ServiceMessagesSecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
-// it is available to suspended users.
+// it is available to suspended users. It returns up to 20.
 var ServiceMessagesSecurityNotices = Method[SecurityNoticesRequest, SecurityNoticesResponse]{MethodInfo{Name: "ServiceMessages.SecurityNotices", Always: true, Query: true}}
 
 // DataRightsGetRestriction returns whether the processing of the caller's data is restricted at their request.
@@ -2046,11 +2301,24 @@ var CasesApprove = Method[ApproveCaseRequest, ApproveCaseResponse]{MethodInfo{Na
 // it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
 // told who sent the report.
 //
-// A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+// A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). A repeated
+// report uses this quota too. Each edit of a message is a new item. A closed case is never reopened: a later report
+// of the same message for the same reason gets its outcome, and any other opens a new case.
+//
+// A report about a conversation, or about a channel's unsigned post, is filed against its owner. A report about a
+// public group or channel includes its last five messages; for a private one, set `include_earlier`. An item that
+// the caller cannot see gets the same error as one that does not exist.
 var ReportsSend = Method[SendReportRequest, SendReportResponse]{MethodInfo{Name: "Reports.Send"}}
 
 // SanctionsList returns the caller's sanctions: active ones first, then newest first. It never identifies a
 // reporter or a reviewer.
+//
+// It works over HTTP during a suspension. Refetch it after SanctionImposed, SanctionLifted, AccountLimitChanged and
+// CaseUpdated. To learn whether a limited user can write in a chat, call Typing.Type with IDLE, which fails with
+// `account_limited` in the same chats as a message.
+//
+// The statement of a tribe's moderator is omitted if the caller has blocked that moderator, or is a minor whom the
+// moderator cannot message. Up to 25 ended sanctions from staff and 25 from tribes are kept.
 var SanctionsList = Method[ListSanctionsRequest, ListSanctionsResponse]{MethodInfo{Name: "Sanctions.List", Always: true, Query: true}}
 
 // SanctionsAppeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
@@ -2183,13 +2451,14 @@ var UsersReinstate = Method[ReinstateUserRequest, ReinstateUserResponse]{MethodI
 var UsersToken = Method[UserTokenRequest, UserTokenResponse]{MethodInfo{Name: "Users.Token", HTTPOnly: true, ServerKey: true}}
 
 // UsersSetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike
-// Credentials.SetPassword, it does not check the password's strength.
+// Credentials.SetPassword, it does not check the password's strength. It needs the same tenants as Token.
+// Hashing is slow, and more than 20 concurrent calls can get status 429, so use Create for large imports.
 //
 // HTTP only. Requires a server key.
 var UsersSetPassword = Method[SetUserPasswordRequest, SetUserPasswordResponse]{MethodInfo{Name: "Users.SetPassword", HTTPOnly: true, ServerKey: true}}
 
 // UsersSetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total
-// 2 KiB. Other users cannot read them.
+// 2 KiB. Get returns them, and other users cannot read them. They are exported and erased with the account.
 //
 // HTTP only. Requires a server key.
 var UsersSetMetadata = Method[SetUserMetadataRequest, SetUserMetadataResponse]{MethodInfo{Name: "Users.SetMetadata", HTTPOnly: true, ServerKey: true}}
@@ -2222,6 +2491,10 @@ var ContactsList = Method[ListContactsRequest, ListContactsResponse]{MethodInfo{
 // Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
 // KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
 // with `too_many_contact_lookups`.
+//
+// The notice about a contact who signs up takes up to `contact_appears_within` plus `contact_search_interval`
+// (18 hours by default), which hides the time of the sign-up. A number adds a contact only once, so a friend who
+// deletes their account and returns must be added with Save.
 var ContactsImport = Method[ImportContactsRequest, ImportContactsResponse]{MethodInfo{Name: "Contacts.Import"}}
 
 // ContactsForget deletes the caller's imported address book and the contacts that were added from it. Contacts
@@ -2232,6 +2505,10 @@ var ContactsForget = Method[ForgetContactsRequest, ForgetContactsResponse]{Metho
 // ContactsListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
 // friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
 // hidden from the caller is listed like an unregistered number.
+//
+// Sort the entries by `min_contacts`. Counts go down when users delete their imported contacts or accounts. They
+// have no random noise, so a person with several accounts can work out how many users have a number, but not
+// which.
 var ContactsListInvitable = Method[ListInvitableRequest, ListInvitableResponse]{MethodInfo{Name: "Contacts.ListInvitable", Query: true}}
 
 // FriendsRules returns how a user handles friend requests, and any questions that the sender must answer. Any
@@ -2315,6 +2592,9 @@ var PrivacyExplain = Method[ExplainPrivacyRequest, ExplainPrivacyResponse]{Metho
 // readable for both users, but if the blocked user edits a message, its content is hidden from the
 // caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
 // `max_blocked`.
+//
+// The caller can still revoke their own messages and turn on content protection. The blocked user's edits and
+// revocations still succeed, because an error would reveal the block.
 var PrivacyBlock = Method[BlockRequest, BlockResponse]{MethodInfo{Name: "Privacy.Block"}}
 
 // PrivacyUnblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`

@@ -147,6 +147,7 @@ type TranslateRequest struct {
 	// The target language, from the list that Capabilities returns.
 	Language string `protobuf:"bytes,3,opt,name=language,proto3" json:"language,omitempty"`
 	// Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`.
+	// The server trusts this field: a modified client can omit it, but still has the standard daily quota.
 	Automatic     bool `protobuf:"varint,75,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

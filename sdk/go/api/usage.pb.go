@@ -27,14 +27,17 @@ const (
 type TenantUsageDay struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as "2026-12-31".
-	Date     string `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"`
+	Date string `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"`
+	// The messages, posts and comments of users, bots and server keys. A message to a group or room counts once.
+	// Retries, secret chats and the server's own messages do not count.
 	Messages uint64 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
-	// On all transports, excluding those rejected by a rate limit.
+	// Authenticated requests on all transports, excluding those rejected by a rate limit.
 	Requests uint64 `protobuf:"varint,3,opt,name=requests,proto3" json:"requests,omitempty"`
 	// Written to the store or uploaded.
-	Bytes           uint64 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Bytes uint64 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The most connections that were open at once.
 	PeakConnections uint64 `protobuf:"varint,5,opt,name=peak_connections,json=peakConnections,proto3" json:"peak_connections,omitempty"`
-	// The users who connected.
+	// The users who signed in, connected or used their token over HTTP. A server key makes no user active.
 	ActiveUsers uint64 `protobuf:"varint,6,opt,name=active_users,json=activeUsers,proto3" json:"active_users,omitempty"`
 	// The messages, requests and connections that a quota rejected.
 	Rejected      uint64 `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`

@@ -31,6 +31,8 @@ export interface Methods {
    * limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any
    * message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each
    * other's messages.
+   *
+   * The event does not reach former members, so their devices keep the message.
    */
   'Messages.Revoke': [RevokeRequest, RevokeResponse];
   /**
@@ -44,6 +46,10 @@ export interface Methods {
    * caller's devices. Rejoining does not restore them. Current and former members can call it. For tribes,
    * pages, comments and rooms, it fails with `clear_history_unsupported`. To clear a direct conversation for
    * both users, call Directs.Clear.
+   *
+   * The messages also leave the caller's search results, shared files and data exports. Offline devices get `reset`
+   * for the dialog in their next sync. After a member clears a chat, live events no longer embed quotes of older
+   * messages.
    */
   'Messages.ClearHistory': [ClearHistoryRequest, ClearHistoryResponse];
   /**
@@ -90,6 +96,8 @@ export interface Methods {
    * Receipt reports which data was sent to the model for an answer. Anyone who can read the answer may
    * call it, but only the asker sees every source. Other callers see their own messages and the cited
    * sources, and get empty entries for the rest.
+   *
+   * By comparing the receipt with the chat, the asker can work out whose messages were omitted, but not why.
    */
   'Assistants.Receipt': [AnswerReceiptRequest, AnswerReceipt];
   /**
@@ -101,7 +109,19 @@ export interface Methods {
   /**
    * Grant allows an assistant to read certain data when it answers the caller. It replaces an existing
    * grant with the same scope and conversation. In a group, the assistant uses only grants for that group,
-   * because all members see the answer.
+   * because all members see the answer. It also skips the messages and threads that some members, or a
+   * public group's visitors, cannot read.
+   *
+   * The model receives each message's text, including spoilers, its link, and the first word of its author's
+   * name. For a meetup, it also receives the dates, but never the location.
+   *
+   * The context of one question is limited to the assistant's `context_bytes` and 500 messages. Comments can
+   * use half of it, plus any space that posts leave unused. A model can read or search only the latest 100
+   * comments on each of the latest 100 posts that have comments.
+   *
+   * A mention of a user whom the asker does not know becomes "somebody", unless that user's own message appears
+   * earlier in the context. Members of the same open tribe count as strangers. A name in plain text is not a
+   * mention, and is sent to the model.
    *
    * It fails with `assistant_consent_required` if the caller has not consented to the purpose
    * "assistants", and with `too_many_grants` if the caller already has 20 grants.
@@ -111,19 +131,30 @@ export interface Methods {
   'Assistants.Grant': [GrantRequest, GrantResponse];
   /**
    * Revoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and
-   * their text is discarded. Earlier answers that used it are no longer included in the model's context.
+   * their text is discarded. Finished answers that used it stay in the conversation, but are never sent to
+   * the model again.
+   *
+   * An answer is part of the model's context only while the question holds all of that answer's grants. A
+   * follow-up question therefore cannot refer to an answer that used a single-use grant or another member's grant.
+   * The asker and the authors of all its sources must also still allow SHOW_TO_ASSISTANT, including the sources of
+   * earlier answers that it built on. Forwarded answers, and answers with more than 400 source authors, are never sent.
    */
   'Assistants.Revoke': [RevokeGrantRequest, RevokeGrantResponse];
   /** Grants returns the caller's active grants, newest first. */
   'Assistants.Grants': [ListGrantsRequest, ListGrantsResponse];
   /**
-   * Usage returns a page of the caller's usage records, one per question, newest first. Records expire
-   * after `assistant_record_ttl`.
+   * Usage returns a page of the caller's usage records, one per question, newest first. A record has the
+   * time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`.
+   *
+   * A record includes the text of the question and the answer only if an adult has given the
+   * "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or
+   * deletes the question. Text is never recorded for questions in groups, protected or disappearing
+   * questions, or answers that are based on other users' messages.
    */
   'Assistants.Usage': [ListUsageRequest, ListUsageResponse];
   /**
-   * Audit returns a page of a user's usage records to a server key. The access is recorded in the user's
-   * security log.
+   * Audit returns a page of a user's usage records to a server key with the `moderate` scope. The access is
+   * recorded in the user's security log.
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
   /**
@@ -166,7 +197,8 @@ export interface Methods {
   'Bots.Delete': [DeleteBotRequest, DeleteBotResponse];
   /**
    * Menu returns the bots of a direct conversation or group with their commands, and the caller's reply
-   * keyboard. Call it again after a message with any markup other than an inline keyboard.
+   * keyboard. Call it if DialogInfo has `bots`, and again after a message with any markup other than an inline
+   * keyboard.
    */
   'Bots.Menu': [BotMenuRequest, BotMenuResponse];
   /**
@@ -201,14 +233,15 @@ export interface Methods {
    * the type of the chat, but not which chat it is.
    *
    * It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
-   * seconds, or when the caller's next query replaces it.
+   * seconds, or when the caller's next query replaces it. In a cluster, a change of leader also fails it.
    */
   'Inline.Query': [InlineQueryRequest, InlineQueryResponse];
   /** Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. */
   'Inline.Thumbnail': [InlineThumbnailRequest, InlineThumbnailResponse];
   /**
    * Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
-   * the result has a file, Prepare stores a copy as one of the caller's files.
+   * the result has a file, Prepare stores a copy as one of the caller's files. The copy counts toward their
+   * quota, and stays if the bot's original is deleted.
    */
   'Inline.Prepare': [PrepareInlineResultRequest, InlineMessage];
   /** Capabilities returns the translation and transcription providers, and the supported target languages. */
@@ -216,15 +249,26 @@ export interface Methods {
   /**
    * Translate translates the text or caption of a message or post that the caller can read. To translate a
    * whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
-   * render it as plain text.
+   * render it as plain text. The provider receives each mention as the first word of a name or "somebody".
+   * Spoilers are not translated.
+   *
+   * Results are cached per message in memory for 24 hours. A cached result takes as long as the original request,
+   * including any time spent loading a model, because a faster reply would reveal that someone has read the message.
    *
    * It fails with `translation_consent_required` without the "translation" consent, and with
-   * `daily_translation_limit_reached` beyond `translated_chars_per_day`.
+   * `daily_translation_limit_reached` beyond `translated_chars_per_day`. A failed request still uses
+   * quota, unless the provider was down.
    */
   'Translations.Translate': [TranslateRequest, TranslateResponse];
   /**
    * Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
    * the audio track. The caller must be able to read the message, and the call can take several minutes.
+   *
+   * Voice messages in AAC (ADTS), FLAC or Vorbis format are not supported. A video must be MP4, QuickTime or
+   * WebM with AAC or Opus audio, and cannot be part of an album or a post.
+   *
+   * Each call that loads a recording uses at least 10 seconds of quota. The duration comes from audio frames or MP4
+   * tables, without decoding, so a crafted file of up to 10 MB can contain more audio than is charged.
    *
    * It fails with `transcription_consent_required` without the "transcription" consent, and with
    * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
@@ -239,9 +283,12 @@ export interface Methods {
   /** Form returns an invoice with its payment provider and the caller's saved details. */
   'Payments.Form': [PaymentFormRequest, PaymentFormResponse];
   /**
-   * Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
-   * invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
-   * address to the bot, which has 10 seconds to offer shipping options.
+   * Begin creates an order. It cancels the caller's unpaid order for the same invoice, and closes that order's
+   * page. If a payment for the invoice is already on hold, it returns that order instead. For a flexible
+   * invoice, it sends the address to the bot, which has 10 seconds to offer shipping options.
+   *
+   * It rejects a name, email address or shipping address that contains a card number. A user can start 100
+   * orders per day, and save cards with 50 sellers.
    */
   'Payments.Begin': [BeginPaymentRequest, BeginPaymentResponse];
   /**
@@ -271,7 +318,7 @@ export interface Methods {
   'Premium.Subscribe': [SubscribePremiumRequest, SubscribePremiumResponse];
   /**
    * SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
-   * end of the paid period.
+   * end of the paid period. A subscription's card cannot be changed: cancel, and subscribe again after the period.
    */
   'Premium.SetRenewal': [SetPremiumRenewalRequest, SetPremiumRenewalResponse];
   /**
@@ -292,6 +339,10 @@ export interface Methods {
   /**
    * Record reports what the caller did with an ad. The server stores only daily totals, which ads the
    * caller has hidden, and which prepaid ads they have seen. It ignores an ad that Get would not return.
+   * A hidden or reported ad is not shown to the caller again.
+   *
+   * Each node counts a user's view or click at most once every 5 minutes, and stores its totals once a minute, so a
+   * crash loses the last minute.
    */
   'Sponsored.Record': [RecordSponsoredRequest, RecordSponsoredResponse];
   /** GetTopic returns a channel's topic and language. The caller must be a subscriber. */
@@ -300,11 +351,14 @@ export interface Methods {
   'Sponsored.SetTopic': [SetChannelTopicRequest, SetChannelTopicResponse];
   /** List returns the tenant's offer and the caller's orders, newest first. */
   'Ads.List': [ListAdsRequest, ListAdsResponse];
-  /** Create stores a draft at the current price. Its budget cannot change afterward. */
+  /**
+   * Create stores a draft at the current price. Its budget cannot change afterward. A draft must be paid within
+   * 30 days. A user can have 20 orders, and create 10 per day. Known minors cannot buy ads.
+   */
   'Ads.Create': [CreateAdRequest, CreateAdResponse];
   /**
-   * Edit replaces an ad. A running ad stops until staff approve it again. Edit fails with `ad_status_conflict`
-   * unless the status is DRAFT, RUNNING or REJECTED.
+   * Edit replaces an ad. A running ad stops until staff approve it in a new case, and there is no new charge.
+   * Edit fails with `ad_status_conflict` unless the status is DRAFT, RUNNING or REJECTED.
    */
   'Ads.Edit': [EditAdRequest, EditAdResponse];
   /**
@@ -312,14 +366,21 @@ export interface Methods {
    * final. It stores no hashes, and does not report which or how many matched.
    */
   'Ads.AddAudience': [AddAdAudienceRequest, AddAdAudienceResponse];
-  /** Delete stops and deletes an order. It releases a hold on the card, or refunds the unspent budget. */
+  /**
+   * Delete stops and deletes an order. It closes an open case, and releases a hold on the card or refunds the
+   * unspent budget. Deleting the account does the same.
+   */
   'Ads.Delete': [DeleteAdRequest, DeleteAdResponse];
   /**
    * Pay returns the URL of the provider's checkout page for a draft. It returns the same URL until that page is
    * paid or expires. The budget is put on hold, and charged when staff approve the ad.
    *
-   * With `audience_only`, it fails with `ad_audience_incomplete` until at least `max_viewers` numbers are uploaded.
-   * Otherwise, it makes the audience final.
+   * An order has one checkout at a time, so it is charged once, even from two devices. If the hold expires before
+   * the approval, the ad becomes a draft with `hold_expired`, and runs once it is paid again.
+   *
+   * With `audience_only`, it fails with `ad_audience_incomplete` until at least `max_viewers` numbers, and at least
+   * `sponsored_min_audience`, are uploaded. Otherwise, it makes the audience final. If too few numbers match, it
+   * then fails with `ad_audience_too_small` before any payment, and the advertiser must create a new ad.
    */
   'Ads.Pay': [PayAdRequest, PayAdResponse];
   /**
@@ -338,8 +399,8 @@ export interface Methods {
    */
   'Channels.View': [ViewRequest, ViewResponse];
   /**
-   * Views returns the view counts of up to 100 channel posts. The caller must be a subscriber. For tribes
-   * and pages, see Posts.View.
+   * Views returns the view counts of up to 100 channel posts. The caller must be a subscriber, unless the
+   * channel is public. For tribes and pages, see Posts.View.
    */
   'Channels.Views': [ViewsRequest, ViewsResponse];
   /**
@@ -431,6 +492,9 @@ export interface Methods {
    *
    * It fails with `recipient_blocked` if the caller has blocked the user, and with
    * `too_many_message_requests` beyond `max_requests_per_day`.
+   *
+   * A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their
+   * limit of messages, which they can notice.
    */
   'Directs.Open': [OpenDirectRequest, OpenDirectResponse];
   /**
@@ -442,7 +506,8 @@ export interface Methods {
    * Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The
    * other user is not notified, and their messages are not delivered until the caller opens the
    * conversation again. In both cases, the history is permanently deleted for the caller. For an open
-   * conversation, it fails with `not_message_request`.
+   * conversation, it fails with `not_message_request`. The caller can then no longer revoke their messages in it.
+   * After an unblock, the chat returns empty, with any auto-delete timer that the blocked user has set.
    */
   'Directs.Decline': [DeclineDirectRequest, DeclineDirectResponse];
   /**
@@ -451,7 +516,8 @@ export interface Methods {
    * the caller keeps their history but cannot forward it; the caller cannot detect this.
    *
    * Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with
-   * `clear_history_disabled`. A conversation with an assistant can always be cleared.
+   * `clear_history_disabled`. A conversation with an assistant can always be cleared. Clearing has no policy key of
+   * its own, which could contradict the keys for revoking messages.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
   /** Get returns the caller's link. */
@@ -513,6 +579,10 @@ export interface Methods {
    * Activity lists the changes that clients show between messages, such as joins and renames, newest
    * first. The caller must be a member, and gets only the changes within their visible history. Channels
    * and large groups do not record who joined or left, and tribes record nothing.
+   *
+   * Call it for the range of seqs on screen, and sort its items among the messages by `seq`. Call it again after a
+   * reconnect, a membership event, GroupChanged, GroupPhotoChanged, MessagesHidden or MessagesExpired. Items are
+   * never unread and send no notifications. Each is deleted when the message after it expires.
    */
   'Groups.Activity': [GroupActivityRequest, GroupActivityResponse];
   /**
@@ -525,6 +595,9 @@ export interface Methods {
    *
    * If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a
    * join request, and bots and assistants are refused.
+   *
+   * An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the
+   * block from that.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
   /**
@@ -576,7 +649,8 @@ export interface Methods {
    * a regular member. Members who were added and have never written are chosen last, and never in a
    * channel or an open group. Members who have blocked the caller are skipped, as are non-admins who have
    * blocked the user who added them. If no remaining member qualifies, Leave fails with
-   * `owner_cannot_leave`.
+   * `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks.
+   * Erasing the owner's account follows the same rules.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
@@ -600,6 +674,9 @@ export interface Methods {
    * member's privacy settings must also allow the caller to add them to groups:
    * - The member was added to a channel or an open group, and has never written in it.
    * - The member has blocked the user who added them.
+   *
+   * The error can therefore reveal a block. Roles from before a block remain, and a second account can still
+   * promote a member who joined by themselves.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /**
@@ -618,6 +695,9 @@ export interface Methods {
    * Making a chat public turns off `history_hidden`, and changes the join rule INVITED to OPEN. Making it
    * private sets the join rule to INVITED. A chat also becomes private if someone else claims its new
    * username at the same moment.
+   *
+   * The username is also released when the chat is dissolved or its last member leaves. Others can claim it 30
+   * minutes later.
    */
   'Groups.SetUsername': [SetGroupUsernameRequest, SetGroupUsernameResponse];
   /**
@@ -658,6 +738,10 @@ export interface Methods {
    *
    * Members can always remove their own roles. However, the rights that a role denies stay denied if the
    * member removes it themselves, or leaves and rejoins.
+   *
+   * At most 100 members can have a moderator role. Members cannot be listed or counted by role, and other
+   * moderators see a new role or title only after they reload the member list. Two colluding moderators can remove
+   * a role from one of them, if that one leaves and rejoins as a member.
    */
   'Groups.AssignRoles': [AssignRolesRequest, AssignRolesResponse];
   /**
@@ -682,7 +766,8 @@ export interface Methods {
    * or the invite link requires approval. Calling it again replaces the request's text.
    *
    * Requests expire after 30 days, and a user can have up to 20 pending (`too_many_own_join_requests`).
-   * After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`).
+   * After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`). A conversation
+   * holds 500 pending requests, which an attacker with many accounts can fill.
    */
   'Groups.AskToJoin': [AskToJoinRequest, AskToJoinResponse];
   /** WithdrawRequest cancels the caller's pending join request. */
@@ -729,6 +814,10 @@ export interface Methods {
    *
    * In a direct conversation, each user has their own setting, and protection applies while either is on.
    * The caller's setting does not affect a peer who has not replied yet or had already blocked the caller.
+   *
+   * Replying applies the peer's protection to earlier messages too. In a group, protection also covers the messages
+   * that former members can still read, so they can detect it. A user's export includes only their own messages
+   * from a protected conversation.
    */
   'Modes.SetProtected': [SetProtectedRequest, SetProtectedResponse];
   /** Create creates a room owned by the caller. Any user may call it. */
@@ -750,7 +839,10 @@ export interface Methods {
   'Rooms.Change': [ChangeRoomRequest, ChangeRoomResponse];
   /** Dissolve deletes a room and unsubscribes all its occupants. Only the owner may call it. */
   'Rooms.Dissolve': [DissolveRoomRequest, DissolveRoomResponse];
-  /** Own returns a page of the rooms in which the caller is the owner or an admin. */
+  /**
+   * Own returns a page of the rooms in which the caller is the owner or an admin. It omits a room that the admin
+   * can no longer enter. They keep the role, and can step down with SetStatus.
+   */
   'Rooms.Own': [OwnRoomsRequest, OwnRoomsResponse];
   /**
    * Send sends a text or custom message to a room's occupants. The caller must be in the room
@@ -770,7 +862,8 @@ export interface Methods {
    *
    * Admins and the owner may call it. Only the owner can offer roles or change an admin's status, but
    * admins can step down. ADMIN can be offered only to an occupant whom People lists, and OWNER only to an
-   * admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer.
+   * admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer. A room has at
+   * most 99 admins.
    */
   'Rooms.SetStatus': [SetRoomStatusRequest, SetRoomStatusResponse];
   /**
@@ -902,6 +995,10 @@ export interface Methods {
    * Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
    * Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
    * are canceled.
+   *
+   * A tribe can have 100 upcoming meetups, or 300 including recently ended and canceled ones. Within each limit, 20
+   * slots are reserved for moderators, and 20 for members who have no meetup yet. A member who is not a moderator can
+   * have 20, including recently ended and canceled ones.
    */
   'Meetups.Create': [CreateMeetupRequest, CreateMeetupResponse];
   /**
@@ -942,7 +1039,7 @@ export interface Methods {
    *
    * An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
    * post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
-   * they know.
+   * they know. Unfriending or unfollowing the organizer does not delete it.
    */
   'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
   /**
@@ -982,6 +1079,9 @@ export interface Methods {
    *
    * Minors can search only for tribes, groups and channels, and cannot filter by district
    * (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
+   *
+   * There is no stemming, typo tolerance, or sorting by relevance or distance. Only about 80 words of a meetup are
+   * indexed. Listings that are hidden from the caller shorten a page, whose cursor can reveal their position.
    */
   'Discovery.Find': [DiscoverRequest, DiscoverResponse];
   /**
@@ -990,6 +1090,9 @@ export interface Methods {
    * "recommendations". Suggestions are based on the caller's interests and feedback (SetFeedback), and on the tags and
    * areas of the caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
    * the tribes in the caller's browsing history (Browsing.List).
+   *
+   * The history contributes the 10 most viewed tribes that the caller has not joined, with the reason VIEWED. Deleting
+   * entries or withdrawing the consent applies to the next request, but a paused history stays in use.
    */
   'Discovery.Recommend': [RecommendRequest, RecommendResponse];
   /**
@@ -999,6 +1102,10 @@ export interface Methods {
    *
    * It needs consent to "recommendations". The latest 500 entries are kept for `recommendation_feedback_ttl`, or until
    * the caller withdraws consent.
+   *
+   * Each of the latest 30 entries adds a point to the item's tags, or subtracts one. A tag with a positive score leads
+   * to suggestions with the reason FEEDBACK. A tag at -3 or less leads to none, unless it is one of the caller's
+   * interests. An entry about a person is deleted with that person's account.
    */
   'Discovery.SetFeedback': [SetRecommendationFeedbackRequest, SetRecommendationFeedbackResponse];
   /** ListFeedback returns the caller's feedback, newest first, in pages of 20. */
@@ -1017,6 +1124,10 @@ export interface Methods {
   /**
    * List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
    * has muted or hidden. New posts do not shift later pages.
+   *
+   * A feed covers up to 1,000 tribes and pages. A request skips about 40,000 consecutive hidden posts, and then
+   * returns an empty page, whose cursor can reveal a hidden post's time. Posts written while the server's clock was
+   * ahead can be skipped or repeated.
    */
   'Feed.List': [ListFeedRequest, ListFeedResponse];
   /** Open returns the ID of the caller's page, creating the page if necessary. */
@@ -1056,7 +1167,10 @@ export interface Methods {
   'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
   /** Followed lists the users that a user follows. The privacy rules of Followers apply. */
   'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
-  /** List returns the posts in a tribe or on a page that the caller can read, newest first. */
+  /**
+   * List returns the posts in a tribe or on a page that the caller can read, newest first. With a hashtag, a page
+   * covers a fixed range of 4,096 to 8,192 events, so a rare hashtag gives empty pages.
+   */
   'Posts.List': [ListPostsRequest, ListPostsResponse];
   /**
    * OfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
@@ -1083,7 +1197,7 @@ export interface Methods {
   'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /**
    * View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
-   * post.
+   * post. The server trusts the client, which can claim a view of any post that it can read.
    *
    * Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
    * counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
@@ -1213,6 +1327,18 @@ export interface Methods {
    * available after `export_delay` and stays available for `export_window`. If an export is already
    * pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
    * previous one fails with `export_requested_recently`.
+   *
+   * The export is not a consistent snapshot. It omits other users' files in channels and pages, and has a note in
+   * place of a missing or inaccessible file. The connection closes early if the export is canceled, file storage
+   * is down, or a message is revoked while its file is being written. The download must then start over.
+   *
+   * GET /v1/export fails with `export_not_found` if the export was never requested, was canceled or has expired,
+   * with `export_not_ready` before its period, and with `export_download_denied` for a server key. It fails with
+   * `export_download_in_progress` during another download by the user, and with `too_many_export_downloads` if the
+   * server is busy; retry after the Retry-After delay.
+   *
+   * When all download slots are in use, a user who has not downloaded in the past hour replaces a download that is
+   * slower than 256 KiB per second.
    */
   'Accounts.Export': [ExportRequest, ExportResponse];
   /** GetExport returns the status of the caller's data export. */
@@ -1284,7 +1410,17 @@ export interface Methods {
   'Consents.List': [ListConsentsRequest, ListConsentsResponse];
   /** History returns a page of the caller's consents and withdrawals for one purpose, newest first. */
   'Consents.History': [ConsentHistoryRequest, ConsentHistoryResponse];
-  /** List returns the devices on which the caller is signed in. */
+  /**
+   * List returns the devices on which the caller is signed in.
+   *
+   * After `device_ttl`, a device's `added_at`, `signed_in`, `city` and network are deleted, even if it is still in
+   * use.
+   *
+   * An app can report its `network_type` and `carrier` in the `installation` of a sign-in, and in the connect
+   * `data`. Credentials.Log has the values at sign-in, and this list the latest. They are not verified, and are
+   * dropped if `record_network_type` or `record_carrier` is off. The web client reports no carrier, and a network
+   * type only if the browser provides it, as Chrome on Android does.
+   */
   'Devices.List': [ListDevicesRequest, ListDevicesResponse];
   /**
    * SignOut signs out one of the caller's devices, or all except the current one. It closes their
@@ -1303,6 +1439,13 @@ export interface Methods {
   /**
    * Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
    * `diagnostics_consent_required` without the "diagnostics" consent.
+   *
+   * A user can send each node one report per minute, in bursts of up to 20. A tenant's day holds 1,000
+   * combinations of platform, version, metric and screen, and counts further ones without their version.
+   *
+   * Each node adds its sums to the totals once a minute, so a crash can lose that minute. Totals are kept for
+   * `diagnostics_ttl`. The server does not store who sent a report, so totals are not in a data export, and remain
+   * after a withdrawal of consent. If only a few users opt in, the operator may still guess who caused a count.
    */
   'Diagnostics.Report': [ReportDiagnosticsRequest, ReportDiagnosticsResponse];
   /**
@@ -1321,6 +1464,10 @@ export interface Methods {
    * Accept makes the caller the guardian of the minor who created the code, replacing any previous
    * guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
    * device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
+   *
+   * Two users share a device if their tokens have the same `device` claim. Replacing a guardian needs a new code
+   * from the minor. A user whom the minor has blocked can redeem a code only if the minor has no guardian.
+   * Otherwise the code appears invalid, which can reveal the block if it works for another user.
    */
   'Guardians.Accept': [AcceptGuardianRequest, AcceptGuardianResponse];
   /** List returns the caller's guardian and the minors for whom the caller is the guardian. */
@@ -1344,6 +1491,37 @@ export interface Methods {
    * SendCode sends a 6-digit verification code to an email address or phone number. The code is valid for
    * 5 minutes. The response does not reveal whether the recipient has an account. Clients must handle
    * `proof_of_work` in the response, and the errors `code_resend_too_soon` and `sign_in_rate_limited`.
+   *
+   * The server normalizes `to`. A phone number becomes E.164, so "+44 (0)20 7946-0123" is "+442079460123", and is
+   * rejected if it has no plus sign, has letters, or has an impossible length. An email address becomes lowercase
+   * with an ASCII domain (UTS 46), so "Ann@Bücher.example" is "ann@xn--bcher-kva.example". It is rejected if it
+   * has quotes, "%", "!" or non-ASCII characters before the "@". Numbers and codes can use the digits of any
+   * script.
+   *
+   * After `codes_per_day` codes for one recipient, new devices share one 16-digit code (`long_code`), so that
+   * strangers cannot use up the owner's codes. Signing in with it is unusual. Another is sent only after it is
+   * used, or after 6 hours. After six in a day, the limit is one per hour. ann+1@example.org and ann+2@example.org
+   * have separate limits, because a shared one would let strangers lock the owner out. Only `codes_per_address`
+   * and `mail_codes_per_day` limit what one mailbox receives.
+   *
+   * If the response has `existing_accounts_only`, ask new users to try again later. To hide who has an account,
+   * such a response always takes 6 seconds, and does not report a failed delivery.
+   *
+   * To solve a proof of work, parse it as JSON and pass it to an ALTCHA library, with the algorithm
+   * PBKDF2/SHA-256. Without a library, increment `counter` from 0 until PBKDF2 derives a key that starts with
+   * `keyPrefix`. Its password is `nonce` followed by the counter as a big-endian uint32. Derive `keyLength` bytes,
+   * using `salt` and `cost` iterations. Binary values are hex-encoded. The solution is the object {"counter": …,
+   * "derivedKey": …}.
+   *
+   * With several regions, SendCode and Finish can fail with `wrong_region` (continue at the parameter `url`;
+   * `region` is its title), `region_unavailable` (the same, but that server is not responding, and no other
+   * accepts the user) or `no_region`. SendCode returns these whether or not the recipient has an account. Set
+   * `existing_account` for a user who has an account here, also when a signed-in user verifies an email address or
+   * their current number. An email address then always gets a code. A number of another region gets one only if it
+   * has an account, as with `existing_accounts_only`. Finish still refuses to create an account.
+   *
+   * A failed delivery counts toward the budgets if it reached the provider, which may have sent the code anyway.
+   * After a provider's outage, a recipient who needs the reserve may have to wait an hour.
    */
   'SignIn.SendCode': [SendCodeRequest, SendCodeResponse];
   /**
@@ -1370,6 +1548,9 @@ export interface Methods {
    * Reset starts a reset of the second password, for a user who has lost both that password and their
    * recovery email. It requires the ticket from SecondFactor. All the account's devices are notified, and
    * can cancel the reset within `second_password_reset` (7 days by default).
+   *
+   * A phone number alone is not enough for a reset from a new device. The account then stays locked, and at the
+   * end of the wait the number is released for use in a new account.
    */
   'SignIn.Reset': [ResetSignInRequest, ResetSignInResponse];
   /**
@@ -1394,6 +1575,9 @@ export interface Methods {
    * Confirm re-authenticates the caller, which allows sensitive changes from this device for 10 minutes.
    * It requires the second factor if two-step verification is on, and otherwise any credential. A device
    * that is restricted after an unusual sign-in gets `device_not_trusted`.
+   *
+   * While the password is the recovery credential, a code cannot authorize credential changes. A code sent to the
+   * recovery email can only turn off two-step verification.
    */
   'Credentials.Confirm': [ConfirmIdentityRequest, ConfirmIdentityResponse];
   /**
@@ -1405,6 +1589,10 @@ export interface Methods {
    * To change the phone number, first verify the old one by calling Confirm with `number`. If the old
    * number is lost, set `number_lost`; the change then takes effect after `new_number_delay`, and the old
    * number cannot undo it.
+   *
+   * A signed-in device can cancel that change with StopNewNumber. Verifying any code for the old number also
+   * cancels it, even with a stolen SIM card, and so does signing out the device that requested it. Removing a
+   * number is immediate, but adding the next one is then delayed in the same way.
    */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /**
@@ -1450,6 +1638,10 @@ export interface Methods {
    * StopReclaim cancels a pending account recovery that the owner did not request, and signs out the other
    * untrusted devices. It requires a proof of the recovery credential. With a server key, no proof is
    * needed and no devices are signed out.
+   *
+   * A recovery is pending while the device that started it is untrusted, and completes even if that device is
+   * signed out. A removed recovery credential is restored at once, and replaces the current credential of its
+   * type. After a recovery completes or is canceled, untrusted devices must wait 10 minutes to start another.
    */
   'Credentials.StopReclaim': [StopReclaimRequest, StopReclaimResponse];
   /**
@@ -1457,7 +1649,14 @@ export interface Methods {
    * case for a letter or an order. It requires the privacy role, and the audit log records every lookup.
    */
   'Credentials.FindUser': [FindUserByAddressRequest, FindUserByAddressResponse];
-  /** Log returns a page of the caller's security log, newest first. */
+  /**
+   * Log returns a page of the caller's security log, newest first.
+   *
+   * The log has sign-ins, suspensions, the reports that the caller sent, and changes to their profile, privacy
+   * rules, consents and other account settings. An entry names the method, but not the new value or the reported
+   * user. Entries are kept for `security_log_ttl`, and included in the data export. With tokens from an app's
+   * backend, a sign-in is logged when a new device first connects and describes itself.
+   */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
   /** Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
   'Terms.Get': [GetTermsRequest, GetTermsResponse];
@@ -1519,7 +1718,7 @@ export interface Methods {
   /**
    * Start posts a live location message and ends the caller's previous live location in the conversation.
    * It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
-   * send messages.
+   * send messages. The message cannot be scheduled, edited or forwarded.
    *
    * It fails with `live_location_consent_required` until the caller consents to the purpose
    * "live_location" (Consents.Give). A user can share in 10 conversations at once
@@ -1604,6 +1803,9 @@ export interface Methods {
   /**
    * SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
    * can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
+   *
+   * If the policy key `gender_and_interests` is false, the server rejects genders and interests. Privacy.Get then
+   * omits SEE_GENDER, and Consents.List omits `interests`, so that apps can hide these fields.
    */
   'Nearby.SetFilters': [SetNearbyFiltersRequest, SetNearbyFiltersResponse];
   /** GetFilters returns the caller's filters. */
@@ -1669,7 +1871,11 @@ export interface Methods {
   'Calls.Servers': [CallServersRequest, CallServersResponse];
   /**
    * Missed returns the most important messages in a range of one conversation. The range defaults to the
-   * caller's unread messages. The caller must be able to read the conversation.
+   * caller's unread messages. The caller must be able to read the conversation. It also reports how much each
+   * member wrote.
+   *
+   * A question counts as unanswered unless the answer was sent as a reply. Topics and times are detected only in
+   * English, Russian and Chinese. Mentions in comments appear only in Notices.List.
    */
   'Catchup.Missed': [MissedRequest, MissedResponse];
   /**
@@ -1718,7 +1924,8 @@ export interface Methods {
   /**
    * Open opens a view-once image, after which the calling device can download it for one minute. Each
    * recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
-   * with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
+   * with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. On a slow
+   * connection, download `size=medium` to finish in time.
    */
   'Files.Open': [OpenOnceRequest, OpenOnceResponse];
   /** Openable reports whether the caller can still open a view-once image, without opening it. */
@@ -1730,6 +1937,13 @@ export interface Methods {
    * It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
    * with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
    * daily upload budget.
+   *
+   * Upload with tus HEAD and PATCH requests; in tus-js-client, set `uploadUrl`. Send the ID to the recipients only
+   * after the upload is complete, because the file can change until then. Downloads support range requests.
+   *
+   * A file is deleted at the first midnight (UTC) after `encrypted_file_ttl` or `file_ttl`, whichever is shorter.
+   * An unfinished upload is deleted within an hour after `upload_ttl`. `max_uploads` does not apply. Encrypted
+   * files are not scanned or deduplicated.
    */
   'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
   /** Delete deletes a file or cancels its upload. Deleting a missing file has no effect. */
@@ -1799,10 +2013,16 @@ export interface Methods {
   /**
    * Fetch returns the title, description and image of a web page. The image is stored as one of the
    * caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
-   * limited to 5 seconds, 2 MiB and 3 redirects.
+   * limited to 5 seconds and 10 redirects. Only the first 2 MiB of a page are read. An image must be a JPEG, PNG,
+   * GIF or WebP of up to 8 MiB, and is reduced to 1,280 pixels.
    *
    * It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
-   * `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
+   * `too_many_link_previews` beyond 30 calls per minute, or 3 at once. A node runs 32 fetches at once.
+   *
+   * The server reads Open Graph tags, and falls back to Twitter Cards and the HTML title and description. A link to
+   * an image shows that image. On a page without an Open Graph or Twitter title, a refresh within 10 seconds counts
+   * as a redirect. The server runs no scripts, sends no user data, and keeps cookies only during one fetch. Its
+   * User-Agent contains "Kithbot".
    */
   'Previews.Fetch': [FetchPreviewRequest, FetchPreviewResponse];
   /**
@@ -1810,7 +2030,8 @@ export interface Methods {
    * does not change `edited_at`. Use it when a message is sent before Fetch returns.
    *
    * A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
-   * minute after the message was sent or edited.
+   * minute after the message was sent or edited. Messages.Edit replaces the whole content, so include the preview
+   * there to keep it.
    */
   'Previews.Set': [SetPreviewRequest, SetPreviewResponse];
   /** Settings reports whether the server fetches previews for the caller. */
@@ -1842,7 +2063,8 @@ export interface Methods {
   'Push.Unregister': [UnregisterPushRequest, UnregisterPushResponse];
   /**
    * SetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
-   * To mute a single conversation, use Dialogs.SetMuted.
+   * To mute a single conversation, use Dialogs.SetMuted. Restricting `preview` retracts the notifications that
+   * reveal too much, except that browsers keep those for messages that the user has read.
    */
   'Push.SetSettings': [SetPushSettingsRequest, SetPushSettingsResponse];
   /**
@@ -1861,6 +2083,9 @@ export interface Methods {
   /**
    * SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
    * large conversations push only mentions. The caller must be a member.
+   *
+   * When a conversation becomes large, or the caller turns this off, its notifications are retracted, except for
+   * mentions. They could otherwise outlive their messages.
    */
   'Push.SetNotifyAll': [SetNotifyAllRequest, SetNotifyAllResponse];
   /** GetNotifyAll returns the caller's SetNotifyAll setting for a conversation. */
@@ -1889,7 +2114,10 @@ export interface Methods {
    * Set creates or reschedules a reminder for a message that the caller can read. When it is due, the
    * caller's devices receive one ReminderDue event and a push notification. It fails with
    * `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
-   * deleted first.
+   * deleted first. For a comment, pass the ID of its thread.
+   *
+   * The push names the chat but omits the text, so an edit never has to retract it. It overrides muting, but is not
+   * sent during quiet hours, for a hidden chat, or for a chat that the user has left.
    */
   'Reminders.Set': [SetReminderRequest, SetReminderResponse];
   /**
@@ -1906,16 +2134,25 @@ export interface Methods {
    *
    * Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
    * tribe or page are searched. Use Within to search the rest.
+   *
+   * A call covers at most 600 threads in total, or fewer if they are long. It does not cover tribes that the caller
+   * has not joined, or the items and captions in a tribe's albums. Words that an edit adds are found once the edit
+   * is indexed. If the caller has had more than 1,000 chats, they are searched in batches of 1,000, and results are
+   * sorted only within each batch.
    */
   'Search.Messages': [SearchMessagesRequest, SearchMessagesResponse];
   /**
    * Within searches a single conversation that the caller can read. For a tribe or page, it covers both
-   * posts and comments. Results are ordered as in Messages.
+   * posts and comments. Results are ordered as in Messages. A page covers about 800 threads, and a dozen such pages
+   * in a row can exhaust the caller's rate limit for a few seconds.
    */
   'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
   /**
    * Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
-   * other user is found only by exact username, or with MemberDirectory.Search.
+   * other user is found only by exact username, or with MemberDirectory.Search. Username lookups share
+   * `name_lookups_per_minute` with Profiles.Find and Profiles.ClaimName, in bursts of up to three times that
+   * number. Any single word in Latin script counts as a lookup. At the limit, the web client leaves strangers out
+   * of the results.
    */
   'Search.Names': [SearchNamesRequest, SearchNamesResponse];
   /**
@@ -1991,6 +2228,9 @@ export interface Methods {
    *
    * It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with
    * `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`.
+   *
+   * A message must be due at least 12 hours before its files expire. Slow mode postpones it until the wait ends.
+   * The service message about a failure names neither the chat nor the reason.
    */
   'Timers.Schedule': [ScheduleRequest, ScheduleResponse];
   /**
@@ -2017,6 +2257,22 @@ export interface Methods {
   /**
    * List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
    * about the caller. With a filter, a page can be empty and still have a cursor.
+   *
+   * The actions are:
+   *
+   * - "case.*": staff open, read, answer, move or decide a case, as in "case.decide.dismiss".
+   * - "sanction.lift", "account.restore": staff lift a sanction, or restore access to an account.
+   * - "service_message.*": a service message is counted, sent or canceled.
+   * - "staff.set", "staff.remove", "key.create", "key.revoke": a user's roles or a server key change.
+   * - "invitation.create", "invitation.revoke": an operator changes a one-time invitation.
+   * - "bot.create", "bot.token", "bot.payments", "bot.delete": an operator changes a bot.
+   * - "user.token": an operator runs `kith token`, or a command with `--as`.
+   * - Other "user.*", "conversation.*", "activity.watch": an operator exports, erases or marks a user, or views
+   * or changes data in the console or with `kith user`.
+   * - "files.remove", "messages.read": an operator removes files, or runs `kith tail --all --content`.
+   * - "user.suspend", "user.reinstate", "user.mark", "user.correct_age", "bot.delete", "conversation.delete",
+   * "sticker_pack.remove", "place.remove": a server key takes this action as the tenant.
+   * - "log.restore": the log is first used after a restore.
    */
   'Audit.List': [ListAuditRequest, ListAuditResponse];
   /**
@@ -2032,11 +2288,26 @@ export interface Methods {
   /**
    * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
    * need a second approver, so they are sent with Cases.Decide instead.
+   *
+   * A tenant can run 20 deliveries at once. Each reaches up to 500 users per second, or fewer with a long text, and
+   * pauses while earlier batches are pending. The webhook receives `message.sent` for each recipient, but is not asked
+   * to check the message. The record of a delivery is kept for `security_log_ttl`. For a list, it keeps neither the
+   * text nor the user IDs, although an incident's case keeps its list.
    */
   'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
-  /** Get returns a service message or a dry run, with its progress. */
+  /**
+   * Get returns a service message or a dry run, with its progress.
+   *
+   * An email counts in `emails_sent` once the SMTP server accepts it; later bounces are not processed. It counts in
+   * `emails_failed` if the mailbox is rejected for good, the address is gone or unreadable, or SMTP is not configured.
+   * Any other failure, including a refusal to relay, is retried for `task_retry_window` and then kept as a dead
+   * letter. A crash can repeat an email, with the same Message-ID.
+   */
   'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
-  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
+  /**
+   * List returns service messages, newest first. It omits dry runs, so a page can be short. It also omits the notices
+   * that the server sends to single users by itself.
+   */
   'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
   /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
   'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
@@ -2046,7 +2317,7 @@ export interface Methods {
   'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
   /**
    * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
-   * it is available to suspended users.
+   * it is available to suspended users. It returns up to 20.
    */
   'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
   /** GetRestriction returns whether the processing of the caller's data is restricted at their request. */
@@ -2101,12 +2372,25 @@ export interface Methods {
    * it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
    * told who sent the report.
    *
-   * A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+   * A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). A repeated
+   * report uses this quota too. Each edit of a message is a new item. A closed case is never reopened: a later report
+   * of the same message for the same reason gets its outcome, and any other opens a new case.
+   *
+   * A report about a conversation, or about a channel's unsigned post, is filed against its owner. A report about a
+   * public group or channel includes its last five messages; for a private one, set `include_earlier`. An item that
+   * the caller cannot see gets the same error as one that does not exist.
    */
   'Reports.Send': [SendReportRequest, SendReportResponse];
   /**
    * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
    * reporter or a reviewer.
+   *
+   * It works over HTTP during a suspension. Refetch it after SanctionImposed, SanctionLifted, AccountLimitChanged and
+   * CaseUpdated. To learn whether a limited user can write in a chat, call Typing.Type with IDLE, which fails with
+   * `account_limited` in the same chats as a message.
+   *
+   * The statement of a tribe's moderator is omitted if the caller has blocked that moderator, or is a minor whom the
+   * moderator cannot message. Up to 25 ended sanctions from staff and 25 from tribes are kept.
    */
   'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
   /**
@@ -2193,12 +2477,13 @@ export interface Methods {
   'Users.Token': [UserTokenRequest, UserTokenResponse];
   /**
    * SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike
-   * Credentials.SetPassword, it does not check the password's strength.
+   * Credentials.SetPassword, it does not check the password's strength. It needs the same tenants as Token.
+   * Hashing is slow, and more than 20 concurrent calls can get status 429, so use Create for large imports.
    */
   'Users.SetPassword': [SetUserPasswordRequest, SetUserPasswordResponse];
   /**
    * SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total
-   * 2 KiB. Other users cannot read them.
+   * 2 KiB. Get returns them, and other users cannot read them. They are exported and erased with the account.
    */
   'Users.SetMetadata': [SetUserMetadataRequest, SetUserMetadataResponse];
   /**
@@ -2230,6 +2515,10 @@ export interface Methods {
    * Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
    * KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
    * with `too_many_contact_lookups`.
+   *
+   * The notice about a contact who signs up takes up to `contact_appears_within` plus `contact_search_interval`
+   * (18 hours by default), which hides the time of the sign-up. A number adds a contact only once, so a friend who
+   * deletes their account and returns must be added with Save.
    */
   'Contacts.Import': [ImportContactsRequest, ImportContactsResponse];
   /**
@@ -2242,6 +2531,10 @@ export interface Methods {
    * ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
    * friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
    * hidden from the caller is listed like an unregistered number.
+   *
+   * Sort the entries by `min_contacts`. Counts go down when users delete their imported contacts or accounts. They
+   * have no random noise, so a person with several accounts can work out how many users have a number, but not
+   * which.
    */
   'Contacts.ListInvitable': [ListInvitableRequest, ListInvitableResponse];
   /**
@@ -2326,6 +2619,9 @@ export interface Methods {
    * readable for both users, but if the blocked user edits a message, its content is hidden from the
    * caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
    * `max_blocked`.
+   *
+   * The caller can still revoke their own messages and turn on content protection. The blocked user's edits and
+   * revocations still succeed, because an error would reveal the block.
    */
   'Privacy.Block': [BlockRequest, BlockResponse];
   /**
@@ -2866,6 +3162,7 @@ export type RightKind =
   | 'SEND_VOICE'
   | 'SEND_FILES'
   | 'SEND_POLLS'
+  /** Links in plain text are detected heuristically, so "shop dot com" gets through. */
   | 'SEND_LINKS'
   /** Denying this right also prevents voting in polls. */
   | 'REACT'
@@ -3227,7 +3524,10 @@ export interface SendResponse {
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** Whether the app's pre-send callback changed the content. The MessageSent event has the new content. */
+  /**
+   * Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+   * does not repeat it, because a stored reply must not outlive a revoked text.
+   */
   rewritten?: boolean;
 }
 
@@ -3439,12 +3739,15 @@ export interface Content {
 
 export type CallRecordOutcome =
   | 'OUTCOME_UNSPECIFIED'
+  /** The call was answered, and a participant hung up. */
   | 'COMPLETED'
   /** No one answered. */
   | 'MISSED'
   /** The caller hung up before the answer. */
   | 'CANCELED'
+  /** The called user declined. */
   | 'DECLINED'
+  /** The called user was in another call. */
   | 'BUSY'
   /** The call was answered, but a device could not connect or stopped responding. */
   | 'FAILED';
@@ -3542,7 +3845,7 @@ export interface Text {
 export interface TextEntity {
   /**
    * "bold", "italic", "underline", "strike", "spoiler", "code", "pre" (a code block), "quote", "link",
-   * "mention" or "hashtag". Unknown types are delivered unchanged.
+   * "mention", "mention_all" or "hashtag". Unknown types are delivered unchanged.
    */
   type?: string;
   /** The start of the range. */
@@ -3669,7 +3972,11 @@ export interface Sticker {
   pack?: string;
 }
 
-/** A Link is a card for a web page. The sender supplies its content, so always show the URL's host too. */
+/**
+ * A Link is a card for a web page. The sender supplies its content, so always show the URL's host too. Never load
+ * its image from another server. The image is one of the sender's files: it counts toward their quota, is in their
+ * data export, and its message is deleted when their account is erased.
+ */
 export interface Link {
   /** The page's address. */
   url?: string;
@@ -3704,7 +4011,11 @@ export interface LiveLocation {
   seconds?: number;
 }
 
-/** A Contact is a card for a person. The sender supplies its content, and the server does not verify it. */
+/**
+ * A Contact is a card for a person. The sender supplies its content, and the server does not verify it. It needs a
+ * name, and a phone number, a user ID or both. It gives no access: the user's privacy rules still decide who can
+ * see their profile or message them.
+ */
 export interface Contact {
   /** Required. */
   name?: string;
@@ -4086,7 +4397,7 @@ export interface StopAnswerResponse {
 
 /**
  * AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
- * while the answer is stalled.
+ * every 10 seconds while no text arrives.
  */
 export interface AnswerPending {
   /** The seq of the question. */
@@ -4125,11 +4436,11 @@ export type GrantScope =
   | 'SCOPE_UNSPECIFIED'
   /** The most recent messages of a conversation, or posts and comments of a tribe, within a time range. */
   | 'CONVERSATION'
-  /** Individually selected messages. */
+  /** Up to 50 selected messages, such as search results. */
   | 'MESSAGES'
   /** The user's interests. */
   | 'TAGS'
-  /** The user's location, rounded to 0.1 degrees. */
+  /** The user's location, rounded to 0.1 degrees. Not available for minors. */
   | 'AREA'
   /** The tribes and meetups recommended to the user. */
   | 'RECOMMENDATIONS';
@@ -4608,7 +4919,10 @@ export interface DisclosedMessagesResponse {
 /** OwnBotsChanged is sent to a user's devices when one of their bots has been created or deleted. */
 export type OwnBotsChanged = Record<string, never>;
 
-/** CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press. */
+/**
+ * CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press.
+ * A bot can answer one press several times, so use the first answer.
+ */
 export interface CallbackAnswered {
   query_id?: string;
   /** An optional notice of up to 200 characters. */
@@ -4815,7 +5129,10 @@ export interface TranslateRequest {
   seq?: number;
   /** The target language, from the list that Capabilities returns. */
   language?: string;
-  /** Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`. */
+  /**
+   * Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`.
+   * The server trusts this field: a modified client can omit it, but still has the standard daily quota.
+   */
   automatic?: boolean;
 }
 
@@ -5227,7 +5544,7 @@ export interface Ad {
   topics?: ChannelTopicTopic[];
   /** Up to 20 ISO 639-1 codes, such as "en". */
   languages?: string[];
-  /** ISO 3166-1 codes, such as "NL", which match a user's phone prefix or IP address. Up to 50. */
+  /** ISO 3166-1 codes, such as "GB" but not "UK", which match a user's phone prefix or IP address. Up to 50. */
   countries?: string[];
   /**
    * Shows the ad only to the users from AddAudience. Edit cannot change it. It cannot be combined with topics,
@@ -5478,8 +5795,8 @@ export interface SetMarkResponse {
 export type MarkChanged = Record<string, never>;
 
 /**
- * A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
- * usernames are always visible, so that users can be told apart.
+ * A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names are
+ * always visible, so that users can be told apart. Friend lists and dates of birth are never shared.
  */
 export type PrivacyAction =
   | 'PRIVACY_ACTION_UNSPECIFIED'
@@ -5505,7 +5822,7 @@ export type PrivacyAction =
   | 'SEE_FOLLOWS'
   /** See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply. */
   | 'SEE_BIO'
-  /** See the phone number, if the user added it to their profile. */
+  /** See the phone number, if the user added it to their profile. Only then is it stored unhashed, like a bio. */
   | 'SEE_NUMBER'
   /**
    * See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
@@ -6703,7 +7020,8 @@ export type CustomRolesChanged = Record<string, never>;
 /**
  * OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
  * message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
- * signal, its next sync reports the dialog as changed.
+ * signal, its next sync reports the dialog as changed. It is a signal, because an event would reveal a restriction
+ * to every member.
  */
 export type OwnRightsChanged = Record<string, never>;
 
@@ -6925,7 +7243,8 @@ export interface InviteRequest {
 
 /**
  * InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
- * result does not reveal who is subscribed, has left or is banned.
+ * result does not reveal who is subscribed, has left or is banned. Otherwise, `refused` reveals that a user is
+ * banned.
  */
 export interface InviteResponse {
   /** Users who are now members, including existing members. */
@@ -7096,7 +7415,7 @@ export type SetRoleResponse = Record<string, never>;
 
 /**
  * ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
- * every right that the change grants or removes.
+ * every right that the change grants or removes. An admin who restricts a permission to the owner cannot undo that.
  */
 export interface ChangeGroupRequest {
   conversation_id: number;
@@ -7122,10 +7441,7 @@ export interface ChangeGroupRequest {
 
 export type ChangeGroupResponse = Record<string, never>;
 
-/**
- * DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
- * to the history that they could see before.
- */
+/** DissolveRequest deletes a conversation immediately and permanently. */
 export interface DissolveRequest {
   conversation_id: number;
   request_id?: string;
@@ -7189,7 +7505,8 @@ export interface GroupChanged {
 
 /**
  * GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
- * the new photo.
+ * the new photo. A photo is deleted when it is replaced, and when the chat is dissolved or its last member leaves.
+ * A removed member who knows its ref can download it until then.
  */
 export type GroupPhotoChanged = Record<string, never>;
 
@@ -11122,7 +11439,7 @@ export interface LiveMoved {
 /**
  * CameNear is sent to two users who can see each other's live locations when they come within either
  * user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
- * users have moved closer since the last one.
+ * users have moved closer since the last one. The first alert can be up to a minute late.
  */
 export interface CameNear {
   /** The seq of the live location that moved. */
@@ -11731,6 +12048,9 @@ export type DeleteFileResponse = Record<string, never>;
  * - `case_id` for a file in a case's evidence or attachments
  * - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
  * - nothing else for the caller's own file or a sticker in a pack
+ *
+ * The web client hides a stranger's profile photo while their request is pending. After the request is declined or
+ * withdrawn, the photo appears on the next visit, as it would for any stranger.
  */
 export interface FilePlace {
   ref?: string;
@@ -12290,9 +12610,9 @@ export type PushSettingsPreview =
   | 'NOTHING';
 
 /**
- * PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
- * and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
- * sender nor text.
+ * PushSettings are a user's notification preferences. The zero values are the defaults. Hidden chats are never
+ * pushed, and a message request is pushed once, without its text. In a chat where the user is discreet,
+ * notifications show neither sender nor text.
  */
 export interface PushSettings {
   /** Turns off everything except security alerts, which ignore all settings but `language`. */
@@ -12322,7 +12642,7 @@ export interface PushSettings {
 /**
  * ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
  * fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
- * reactions.
+ * reactions. Compare with the form that the server returns, not the one that you sent.
  */
 export interface ReactRequest {
   conversation_id: number;
@@ -12487,10 +12807,15 @@ export interface SearchFilter {
    * The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
    * and link titles, ignoring case and accents.
    *
-   * English and Russian words also match their inflected forms, and words of 3 or more letters match as
+   * English, Russian and Arabic words also match their inflected forms, and words of 3 or more letters match as
    * prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
    * marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
    * first letter, in each word of 4 or more letters.
+   *
+   * A link with a preview matches by title and URL, and a text link only by its visible text. Spoilers are not
+   * searched. Regional synonyms, such as 软件 and 軟體, do not match, and Hebrew prefix particles are not removed from
+   * the query. False matches occur if a word's first letter looks like an Arabic or Hebrew particle, and for about
+   * 40 pairs of simplified characters that share a traditional form, such as 象 and 像.
    */
   words?: string;
   /** The author's user ID. */
@@ -13163,7 +13488,11 @@ export interface SecurityNotice {
   automatic?: boolean;
 }
 
-/** A HoldScope selects the messages and attachments of a copy. Account data is always included. */
+/**
+ * A HoldScope selects the messages and attachments of a copy. Account data is always included. That covers devices,
+ * contacts and the names of chats and files. A tribe includes its comments. Dates do not filter a chat's other
+ * records, such as reactions.
+ */
 export interface HoldScope {
   /** Up to 100, each with its threads. Empty means all of the user's conversations. */
   conversation_ids?: number[];
@@ -13180,7 +13509,13 @@ export type DataCopyState =
   /** The account's erasure began before the copy could be written. */
   | 'FAILED';
 
-/** A DataCopy is a user's data export, stored in a case. Download it from GET /v1/cases/<case_id>/copies/<id>. */
+/**
+ * A DataCopy is a user's data export, stored in a case. Download it from GET /v1/cases/<case_id>/copies/<id>.
+ *
+ * If the server stops or file storage is down, writing starts over, at intervals of up to 15 minutes, and the server
+ * logs each failure. The audit log records each download as "case.download" before it starts. The server aborts the
+ * download of a corrupt copy.
+ */
 export interface DataCopy {
   /** The seq of the decision that created it. */
   id?: number;
@@ -13942,13 +14277,18 @@ export interface Developer {
 export interface TenantUsageDay {
   /** Such as "2026-12-31". */
   date?: string;
+  /**
+   * The messages, posts and comments of users, bots and server keys. A message to a group or room counts once.
+   * Retries, secret chats and the server's own messages do not count.
+   */
   messages?: number;
-  /** On all transports, excluding those rejected by a rate limit. */
+  /** Authenticated requests on all transports, excluding those rejected by a rate limit. */
   requests?: number;
   /** Written to the store or uploaded. */
   bytes?: number;
+  /** The most connections that were open at once. */
   peak_connections?: number;
-  /** The users who connected. */
+  /** The users who signed in, connected or used their token over HTTP. A server key makes no user active. */
   active_users?: number;
   /** The messages, requests and connections that a quota rejected. */
   rejected?: number;
@@ -14439,7 +14779,10 @@ export interface FriendQuestion {
    * and spaces, and the answer is never returned.
    */
   answer?: string;
-  /** An optional image to show with the question: the ref of a file that the caller uploaded. */
+  /**
+   * An optional image to show with the question: the ref of a file that the caller uploaded. It is deleted
+   * with its question, unless it is used elsewhere. Anyone can see an adult's images.
+   */
   image?: string;
 }
 

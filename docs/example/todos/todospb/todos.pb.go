@@ -534,7 +534,7 @@ const file_docs_example_todos_todospb_todos_proto_rawDesc = "" +
 	"\x05Todos\x12W\n" +
 	"\x03Add\x12\x19.example.todos.AddRequest\x1a\x1a.example.todos.AddResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
 	"\x06Finish\x12\x1c.example.todos.FinishRequest\x1a\x1d.example.todos.FinishResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
-	"\x04List\x12\x1a.example.todos.ListRequest\x1a\x1b.example.todos.ListResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B!Z\x1fkith/docs/example/todos/todospbb\x06proto3"
+	"\x04List\x12\x1a.example.todos.ListRequest\x1a\x1b.example.todos.ListResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B)Z'kith.example/docs/example/todos/todospbb\x06proto3"
 
 var (
 	file_docs_example_todos_todospb_todos_proto_rawDescOnce sync.Once

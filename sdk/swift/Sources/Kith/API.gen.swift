@@ -25,6 +25,8 @@ extension API {
         /// limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any
         /// message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each
         /// other's messages.
+        ///
+        /// The event does not reach former members, so their devices keep the message.
         public static var revoke: APIMethod<RevokeRequest, RevokeResponse> { APIMethod("Messages.Revoke") }
         /// Messages.Delete deletes up to `history_page` messages for the caller only, and sends MessagesHidden to the
         /// caller's devices. Current and former members can call it. For tribe posts and comments, it fails with
@@ -34,6 +36,10 @@ extension API {
         /// caller's devices. Rejoining does not restore them. Current and former members can call it. For tribes,
         /// pages, comments and rooms, it fails with `clear_history_unsupported`. To clear a direct conversation for
         /// both users, call Directs.Clear.
+        ///
+        /// The messages also leave the caller's search results, shared files and data exports. Offline devices get `reset`
+        /// for the dialog in their next sync. After a member clears a chat, live events no longer embed quotes of older
+        /// messages.
         public static var clearHistory: APIMethod<ClearHistoryRequest, ClearHistoryResponse> { APIMethod("Messages.ClearHistory") }
         /// Messages.Forward copies up to `max_forwards` messages to another conversation. The caller must be able to read
         /// the originals, and needs the SEND right in the destination. It fails with `chat_protected` if the
@@ -56,6 +62,9 @@ extension API {
     /// and a new card is published within a second of any change, including going online or offline.
     /// Publications have no offset and may be lost, so resubscribe after a disconnect to get the current card.
     /// The subscribe command's data may be {"conversation_id": 1}, as in GetPeopleRequest.
+    ///
+    /// A user's card can have 1,000 subscribers. Further clients must call Get. If a group grows too large for its
+    /// members to count as acquaintances, their cards change only at the next event.
     public enum People {
         /// People.Get returns the cards of up to 100 users. Any user may call it. Users who do not exist are omitted.
         public static var get: APIMethod<GetPeopleRequest, GetPeopleResponse> { APIMethod("People.Get") }
@@ -134,6 +143,9 @@ extension API {
         ///
         /// It fails with `recipient_blocked` if the caller has blocked the user, and with
         /// `too_many_message_requests` beyond `max_requests_per_day`.
+        ///
+        /// A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their
+        /// limit of messages, which they can notice.
         public static var open: APIMethod<OpenDirectRequest, OpenDirectResponse> { APIMethod("Directs.Open") }
         /// Directs.Accept accepts a message request and moves it to the caller's chat list. Replying, reacting or calling
         /// Open also accepts it. The sender receives OwnRightsChanged, and can now see the caller's read receipts.
@@ -141,14 +153,16 @@ extension API {
         /// Directs.Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The
         /// other user is not notified, and their messages are not delivered until the caller opens the
         /// conversation again. In both cases, the history is permanently deleted for the caller. For an open
-        /// conversation, it fails with `not_message_request`.
+        /// conversation, it fails with `not_message_request`. The caller can then no longer revoke their messages in it.
+        /// After an unblock, the chat returns empty, with any auto-delete timer that the blocked user has set.
         public static var decline: APIMethod<DeclineDirectRequest, DeclineDirectResponse> { APIMethod("Directs.Decline") }
         /// Directs.Clear deletes the history of a direct conversation for both users, and sends MessagesExpired to their
         /// devices. Forwarded copies are revoked, and concurrently sent messages are kept. A peer who has blocked
         /// the caller keeps their history but cannot forward it; the caller cannot detect this.
         ///
         /// Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with
-        /// `clear_history_disabled`. A conversation with an assistant can always be cleared.
+        /// `clear_history_disabled`. A conversation with an assistant can always be cleared. Clearing has no policy key of
+        /// its own, which could contradict the keys for revoking messages.
         public static var clear: APIMethod<ClearDirectRequest, ClearDirectResponse> { APIMethod("Directs.Clear") }
     }
 
@@ -172,6 +186,10 @@ extension API {
         /// Groups.Activity lists the changes that clients show between messages, such as joins and renames, newest
         /// first. The caller must be a member, and gets only the changes within their visible history. Channels
         /// and large groups do not record who joined or left, and tribes record nothing.
+        ///
+        /// Call it for the range of seqs on screen, and sort its items among the messages by `seq`. Call it again after a
+        /// reconnect, a membership event, GroupChanged, GroupPhotoChanged, MessagesHidden or MessagesExpired. Items are
+        /// never unread and send no notifications. Each is deleted when the message after it expires.
         public static var activity: APIMethod<GroupActivityRequest, GroupActivityResponse> { APIMethod("Groups.Activity") }
         /// Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right.
         ///
@@ -182,6 +200,9 @@ extension API {
         ///
         /// If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a
         /// join request, and bots and assistants are refused.
+        ///
+        /// An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the
+        /// block from that.
         public static var invite: APIMethod<InviteRequest, InviteResponse> { APIMethod("Groups.Invite") }
         /// Groups.InviteAll invites one page of the members of another conversation, following the rules of Invite.
         /// Sharing a conversation with more than `max_acquainted` members does not entitle the caller to add them
@@ -208,7 +229,8 @@ extension API {
         /// a regular member. Members who were added and have never written are chosen last, and never in a
         /// channel or an open group. Members who have blocked the caller are skipped, as are non-admins who have
         /// blocked the user who added them. If no remaining member qualifies, Leave fails with
-        /// `owner_cannot_leave`.
+        /// `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks.
+        /// Erasing the owner's account follows the same rules.
         public static var leave: APIMethod<LeaveRequest, LeaveResponse> { APIMethod("Groups.Leave") }
         /// Groups.Remove removes a user from a conversation and, unless `no_ban` is set, bans them. It requires the BAN
         /// right, and the caller must outrank the user. It also cancels the user's pending invitation or join request.
@@ -226,6 +248,9 @@ extension API {
         /// member's privacy settings must also allow the caller to add them to groups:
         ///   - The member was added to a channel or an open group, and has never written in it.
         ///   - The member has blocked the user who added them.
+        ///
+        /// The error can therefore reveal a block. Roles from before a block remain, and a second account can still
+        /// promote a member who joined by themselves.
         public static var setRole: APIMethod<SetRoleRequest, SetRoleResponse> { APIMethod("Groups.SetRole") }
         /// Groups.Change updates a conversation's name, photo, announcement or settings. It requires CHANGE_INFO for the
         /// name, photo, announcement and details, and CHANGE_SETTINGS for the other fields.
@@ -240,6 +265,9 @@ extension API {
         /// Making a chat public turns off `history_hidden`, and changes the join rule INVITED to OPEN. Making it
         /// private sets the join rule to INVITED. A chat also becomes private if someone else claims its new
         /// username at the same moment.
+        ///
+        /// The username is also released when the chat is dissolved or its last member leaves. Others can claim it 30
+        /// minutes later.
         public static var setUsername: APIMethod<SetGroupUsernameRequest, SetGroupUsernameResponse> { APIMethod("Groups.SetUsername") }
         /// Groups.Dissolve permanently deletes a conversation for everyone, with all its messages, threads and files. Nobody can read
         /// them after the call, and the server erases them in the background. Forwarded copies in other conversations remain.
@@ -268,6 +296,10 @@ extension API {
         ///
         /// Members can always remove their own roles. However, the rights that a role denies stay denied if the
         /// member removes it themselves, or leaves and rejoins.
+        ///
+        /// At most 100 members can have a moderator role. Members cannot be listed or counted by role, and other
+        /// moderators see a new role or title only after they reload the member list. Two colluding moderators can remove
+        /// a role from one of them, if that one leaves and rejoins as a member.
         public static var assignRoles: APIMethod<AssignRolesRequest, AssignRolesResponse> { APIMethod("Groups.AssignRoles") }
         /// Groups.SetTitle sets the title of the caller or of a member they outrank. It requires MANAGE_ROLES, except
         /// that members can always clear their own title.
@@ -284,7 +316,8 @@ extension API {
         /// or the invite link requires approval. Calling it again replaces the request's text.
         ///
         /// Requests expire after 30 days, and a user can have up to 20 pending (`too_many_own_join_requests`).
-        /// After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`).
+        /// After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`). A conversation
+        /// holds 500 pending requests, which an attacker with many accounts can fill.
         public static var askToJoin: APIMethod<AskToJoinRequest, AskToJoinResponse> { APIMethod("Groups.AskToJoin") }
         /// Groups.WithdrawRequest cancels the caller's pending join request.
         public static var withdrawRequest: APIMethod<WithdrawJoinRequestRequest, WithdrawJoinRequestResponse> { APIMethod("Groups.WithdrawRequest") }
@@ -317,8 +350,9 @@ extension API {
     /// to receive its events.
     ///
     /// Current members can read a thread if they can read its root. A thread has its chat's rights, slow mode, content
-    /// protection and auto-delete timer. It is deleted with its root. In a channel, users who have blocked each other
-    /// do not see each other's comments. Encrypted groups have no threads on the server.
+    /// protection and auto-delete timer. A thread with replies outlives its deleted root, which becomes a placeholder.
+    /// It is deleted when its root expires or its chat is deleted. In a channel, users who have blocked each other do
+    /// not see each other's comments. Encrypted groups have no threads on the server.
     ///
     /// The root's author, and users who reply or are mentioned, follow the thread automatically. A channel's admins
     /// count as the authors of its unsigned posts. A follower has an unread count, and gets a notice (see Notices) and a
@@ -353,6 +387,18 @@ extension API {
         /// available after `export_delay` and stays available for `export_window`. If an export is already
         /// pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
         /// previous one fails with `export_requested_recently`.
+        ///
+        /// The export is not a consistent snapshot. It omits other users' files in channels and pages, and has a note in
+        /// place of a missing or inaccessible file. The connection closes early if the export is canceled, file storage
+        /// is down, or a message is revoked while its file is being written. The download must then start over.
+        ///
+        /// GET /v1/export fails with `export_not_found` if the export was never requested, was canceled or has expired,
+        /// with `export_not_ready` before its period, and with `export_download_denied` for a server key. It fails with
+        /// `export_download_in_progress` during another download by the user, and with `too_many_export_downloads` if the
+        /// server is busy; retry after the Retry-After delay.
+        ///
+        /// When all download slots are in use, a user who has not downloaded in the past hour replaces a download that is
+        /// slower than 256 KiB per second.
         public static var export: APIMethod<ExportRequest, ExportResponse> { APIMethod("Accounts.Export") }
         /// Accounts.GetExport returns the status of the caller's data export.
         public static var getExport: APIMethod<GetExportRequest, GetExportResponse> { APIMethod("Accounts.GetExport") }
@@ -400,6 +446,14 @@ extension API {
     /// automatically when it first connects, and the user is created along with their first device.
     public enum Devices {
         /// Devices.List returns the devices on which the caller is signed in.
+        ///
+        /// After `device_ttl`, a device's `added_at`, `signed_in`, `city` and network are deleted, even if it is still in
+        /// use.
+        ///
+        /// An app can report its `network_type` and `carrier` in the `installation` of a sign-in, and in the connect
+        /// `data`. Credentials.Log has the values at sign-in, and this list the latest. They are not verified, and are
+        /// dropped if `record_network_type` or `record_carrier` is off. The web client reports no carrier, and a network
+        /// type only if the browser provides it, as Chrome on Android does.
         public static var list: APIMethod<ListDevicesRequest, ListDevicesResponse> { APIMethod("Devices.List") }
         /// Devices.SignOut signs out one of the caller's devices, or all except the current one. It closes their
         /// connections and invalidates their tokens; a device can sign in again with a newer token. It fails with
@@ -429,6 +483,37 @@ extension API {
         /// 5 minutes. The response does not reveal whether the recipient has an account. Clients must handle
         /// `proof_of_work` in the response, and the errors `code_resend_too_soon` and `sign_in_rate_limited`.
         ///
+        /// The server normalizes `to`. A phone number becomes E.164, so "+44 (0)20 7946-0123" is "+442079460123", and is
+        /// rejected if it has no plus sign, has letters, or has an impossible length. An email address becomes lowercase
+        /// with an ASCII domain (UTS 46), so "Ann@Bücher.example" is "ann@xn--bcher-kva.example". It is rejected if it
+        /// has quotes, "%", "!" or non-ASCII characters before the "@". Numbers and codes can use the digits of any
+        /// script.
+        ///
+        /// After `codes_per_day` codes for one recipient, new devices share one 16-digit code (`long_code`), so that
+        /// strangers cannot use up the owner's codes. Signing in with it is unusual. Another is sent only after it is
+        /// used, or after 6 hours. After six in a day, the limit is one per hour. ann+1@example.org and ann+2@example.org
+        /// have separate limits, because a shared one would let strangers lock the owner out. Only `codes_per_address`
+        /// and `mail_codes_per_day` limit what one mailbox receives.
+        ///
+        /// If the response has `existing_accounts_only`, ask new users to try again later. To hide who has an account,
+        /// such a response always takes 6 seconds, and does not report a failed delivery.
+        ///
+        /// To solve a proof of work, parse it as JSON and pass it to an ALTCHA library, with the algorithm
+        /// PBKDF2/SHA-256. Without a library, increment `counter` from 0 until PBKDF2 derives a key that starts with
+        /// `keyPrefix`. Its password is `nonce` followed by the counter as a big-endian uint32. Derive `keyLength` bytes,
+        /// using `salt` and `cost` iterations. Binary values are hex-encoded. The solution is the object {"counter": …,
+        /// "derivedKey": …}.
+        ///
+        /// With several regions, SendCode and Finish can fail with `wrong_region` (continue at the parameter `url`;
+        /// `region` is its title), `region_unavailable` (the same, but that server is not responding, and no other
+        /// accepts the user) or `no_region`. SendCode returns these whether or not the recipient has an account. Set
+        /// `existing_account` for a user who has an account here, also when a signed-in user verifies an email address or
+        /// their current number. An email address then always gets a code. A number of another region gets one only if it
+        /// has an account, as with `existing_accounts_only`. Finish still refuses to create an account.
+        ///
+        /// A failed delivery counts toward the budgets if it reached the provider, which may have sent the code anyway.
+        /// After a provider's outage, a recipient who needs the reserve may have to wait an hour.
+        ///
         /// HTTP only. Requires no token.
         public static var sendCode: APIMethod<SendCodeRequest, SendCodeResponse> { APIMethod("SignIn.SendCode") }
         /// SignIn.UsePasskey starts a passkey sign-in. Pass the returned options to navigator.credentials.get, and send
@@ -454,6 +539,9 @@ extension API {
         /// SignIn.Reset starts a reset of the second password, for a user who has lost both that password and their
         /// recovery email. It requires the ticket from SecondFactor. All the account's devices are notified, and
         /// can cancel the reset within `second_password_reset` (7 days by default).
+        ///
+        /// A phone number alone is not enough for a reset from a new device. The account then stays locked, and at the
+        /// end of the wait the number is released for use in a new account.
         ///
         /// HTTP only. Requires no token.
         public static var reset: APIMethod<ResetSignInRequest, ResetSignInResponse> { APIMethod("SignIn.Reset") }
@@ -515,7 +603,8 @@ extension API {
         public static var shared: APIMethod<SharedFilesRequest, SharedFilesResponse> { APIMethod("Files.Shared") }
         /// Files.Open opens a view-once image, after which the calling device can download it for one minute. Each
         /// recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
-        /// with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
+        /// with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. On a slow
+        /// connection, download `size=medium` to finish in time.
         public static var open: APIMethod<OpenOnceRequest, OpenOnceResponse> { APIMethod("Files.Open") }
         /// Files.Openable reports whether the caller can still open a view-once image, without opening it.
         public static var openable: APIMethod<OpenableRequest, OpenableResponse> { APIMethod("Files.Openable") }
@@ -563,7 +652,8 @@ extension API {
         /// Push.Unregister deletes the calling device's push token, if it has one.
         public static var unregister: APIMethod<UnregisterPushRequest, UnregisterPushResponse> { APIMethod("Push.Unregister") }
         /// Push.SetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
-        /// To mute a single conversation, use Dialogs.SetMuted.
+        /// To mute a single conversation, use Dialogs.SetMuted. Restricting `preview` retracts the notifications that
+        /// reveal too much, except that browsers keep those for messages that the user has read.
         public static var setSettings: APIMethod<SetPushSettingsRequest, SetPushSettingsResponse> { APIMethod("Push.SetSettings") }
         /// Push.SetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
         /// shown or hidden, and every 45 seconds while it is shown, even on a device without a push token.
@@ -578,6 +668,9 @@ extension API {
         public static var setForeground: APIMethod<SetForegroundRequest, SetForegroundResponse> { APIMethod("Push.SetForeground") }
         /// Push.SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
         /// large conversations push only mentions. The caller must be a member.
+        ///
+        /// When a conversation becomes large, or the caller turns this off, its notifications are retracted, except for
+        /// mentions. They could otherwise outlive their messages.
         public static var setNotifyAll: APIMethod<SetNotifyAllRequest, SetNotifyAllResponse> { APIMethod("Push.SetNotifyAll") }
         /// Push.GetNotifyAll returns the caller's SetNotifyAll setting for a conversation.
         public static var getNotifyAll: APIMethod<GetNotifyAllRequest, GetNotifyAllResponse> { APIMethod("Push.GetNotifyAll") }
@@ -612,13 +705,19 @@ extension API {
     }
 
     /// Reports lets users report abuse. All reports about one item form a case, which a tribe's moderators or the
-    /// tenant's staff decide with the Cases service. See the reports guide.
+    /// tenant's staff decide with the Cases service. See the moderation guide.
     public enum Reports {
         /// Reports.Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies
         /// it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
         /// told who sent the report.
         ///
-        /// A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+        /// A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). A repeated
+        /// report uses this quota too. Each edit of a message is a new item. A closed case is never reopened: a later report
+        /// of the same message for the same reason gets its outcome, and any other opens a new case.
+        ///
+        /// A report about a conversation, or about a channel's unsigned post, is filed against its owner. A report about a
+        /// public group or channel includes its last five messages; for a private one, set `include_earlier`. An item that
+        /// the caller cannot see gets the same error as one that does not exist.
         public static var send: APIMethod<SendReportRequest, SendReportResponse> { APIMethod("Reports.Send") }
     }
 
@@ -646,6 +745,10 @@ extension API {
         /// Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
         /// KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
         /// with `too_many_contact_lookups`.
+        ///
+        /// The notice about a contact who signs up takes up to `contact_appears_within` plus `contact_search_interval`
+        /// (18 hours by default), which hides the time of the sign-up. A number adds a contact only once, so a friend who
+        /// deletes their account and returns must be added with Save.
         public static var `import`: APIMethod<ImportContactsRequest, ImportContactsResponse> { APIMethod("Contacts.Import") }
         /// Contacts.Forget deletes the caller's imported address book and the contacts that were added from it. Contacts
         /// that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same
@@ -654,6 +757,10 @@ extension API {
         /// Contacts.ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
         /// friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
         /// hidden from the caller is listed like an unregistered number.
+        ///
+        /// Sort the entries by `min_contacts`. Counts go down when users delete their imported contacts or accounts. They
+        /// have no random noise, so a person with several accounts can work out how many users have a number, but not
+        /// which.
         public static var listInvitable: APIMethod<ListInvitableRequest, ListInvitableResponse> { APIMethod("Contacts.ListInvitable") }
     }
 
@@ -679,6 +786,9 @@ extension API {
         /// readable for both users, but if the blocked user edits a message, its content is hidden from the
         /// caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
         /// `max_blocked`.
+        ///
+        /// The caller can still revoke their own messages and turn on content protection. The blocked user's edits and
+        /// revocations still succeed, because an error would reveal the block.
         public static var block: APIMethod<BlockRequest, BlockResponse> { APIMethod("Privacy.Block") }
         /// Privacy.Unblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`
         /// unblocks in a day.
@@ -987,12 +1097,15 @@ extension API {
         public let rawValue: String
         public init(rawValue: String) { self.rawValue = rawValue }
         public static var unspecified: Self { Self(rawValue: "OUTCOME_UNSPECIFIED") }
+        /// The call was answered, and a participant hung up.
         public static var completed: Self { Self(rawValue: "COMPLETED") }
         /// No one answered.
         public static var missed: Self { Self(rawValue: "MISSED") }
         /// The caller hung up before the answer.
         public static var canceled: Self { Self(rawValue: "CANCELED") }
+        /// The called user declined.
         public static var declined: Self { Self(rawValue: "DECLINED") }
+        /// The called user was in another call.
         public static var busy: Self { Self(rawValue: "BUSY") }
         /// The call was answered, but a device could not connect or stopped responding.
         public static var failed: Self { Self(rawValue: "FAILED") }
@@ -1185,8 +1298,8 @@ extension API {
         public static var contactJoined: Self { Self(rawValue: "CONTACT_JOINED") }
     }
 
-    /// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
-    /// usernames are always visible, so that users can be told apart.
+    /// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names are
+    /// always visible, so that users can be told apart. Friend lists and dates of birth are never shared.
     public struct PrivacyAction: APIEnum {
         public let rawValue: String
         public init(rawValue: String) { self.rawValue = rawValue }
@@ -1211,7 +1324,7 @@ extension API {
         public static var seeFollows: Self { Self(rawValue: "SEE_FOLLOWS") }
         /// See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply.
         public static var seeBio: Self { Self(rawValue: "SEE_BIO") }
-        /// See the phone number, if the user added it to their profile.
+        /// See the phone number, if the user added it to their profile. Only then is it stored unhashed, like a bio.
         public static var seeNumber: Self { Self(rawValue: "SEE_NUMBER") }
         /// See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
         /// conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they
@@ -1336,6 +1449,7 @@ extension API {
         public static var sendVoice: Self { Self(rawValue: "SEND_VOICE") }
         public static var sendFiles: Self { Self(rawValue: "SEND_FILES") }
         public static var sendPolls: Self { Self(rawValue: "SEND_POLLS") }
+        /// Links in plain text are detected heuristically, so "shop dot com" gets through.
         public static var sendLinks: Self { Self(rawValue: "SEND_LINKS") }
         /// Denying this right also prevents voting in polls.
         public static var react: Self { Self(rawValue: "REACT") }
@@ -2195,7 +2309,7 @@ extension API {
     }
 
     /// ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
-    /// every right that the change grants or removes.
+    /// every right that the change grants or removes. An admin who restricts a permission to the owner cannot undo that.
     public struct ChangeGroupRequest: Codable, Equatable, Sendable {
         public var conversationId: UInt64
         public var requestId: String
@@ -2636,7 +2750,9 @@ extension API {
         }
     }
 
-    /// A Contact is a card for a person. The sender supplies its content, and the server does not verify it.
+    /// A Contact is a card for a person. The sender supplies its content, and the server does not verify it. It needs a
+    /// name, and a phone number, a user ID or both. It gives no access: the user's privacy rules still decide who can
+    /// see their profile or message them.
     public struct Contact: Codable, Equatable, Sendable {
         /// Required.
         public var name: String
@@ -3964,8 +4080,7 @@ extension API {
         }
     }
 
-    /// DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
-    /// to the history that they could see before.
+    /// DissolveRequest deletes a conversation immediately and permanently.
     public struct DissolveRequest: Codable, Equatable, Sendable {
         public var conversationId: UInt64
         public var requestId: String
@@ -4403,6 +4518,9 @@ extension API {
     ///   - `case_id` for a file in a case's evidence or attachments
     ///   - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
     ///   - nothing else for the caller's own file or a sticker in a pack
+    ///
+    /// The web client hides a stranger's profile photo while their request is pending. After the request is declined or
+    /// withdrawn, the photo appears on the next visit, as it would for any stranger.
     public struct FilePlace: Codable, Equatable, Sendable {
         public var ref: String
         /// When `user_id` is set, a group that both users belong to, as in People.Get.
@@ -5842,7 +5960,8 @@ extension API {
     }
 
     /// GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
-    /// the new photo.
+    /// the new photo. A photo is deleted when it is replaced, and when the chat is dissolved or its last member leaves.
+    /// A removed member who knows its ref can download it until then.
     public struct GroupPhotoChanged: Codable, Equatable, Sendable {
         public init() {}
     }
@@ -6429,7 +6548,8 @@ extension API {
     }
 
     /// InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
-    /// result does not reveal who is subscribed, has left or is banned.
+    /// result does not reveal who is subscribed, has left or is banned. Otherwise, `refused` reveals that a user is
+    /// banned.
     public struct InviteResponse: Codable, Equatable, Sendable {
         /// Users who are now members, including existing members.
         public var userIds: [String]
@@ -6739,7 +6859,9 @@ extension API {
         public init() {}
     }
 
-    /// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too.
+    /// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too. Never load
+    /// its image from another server. The image is one of the sender's files: it counts toward their quota, is in their
+    /// data export, and its message is deleted when their account is erased.
     public struct Link: Codable, Equatable, Sendable {
         /// The page's address.
         public var url: String
@@ -9073,7 +9195,20 @@ extension API {
         ///   - "i" for all invitations
         ///   - "m" for all secret chats. It has no sender or text.
         ///   - "p:<kind>" for the newest item of a kind in Notices.ListPeople, such as "p:friend-request"
-        ///   - "s:<kind>" for a security alert
+        ///   - "s:sign-in" if a device signed in, or a new device connected with a token that your app issued
+        ///   - "s:credentials" if a password, passkey, email address, phone number or external account was added, replaced
+        ///     or removed
+        ///   - "s:notice" for the operator's security or incident notice
+        ///   - "s:recovery" if someone started to reset two-step verification, replace a lost phone number, or recover
+        ///     the account
+        ///   - "s:token-reuse" if a device was signed out because its refresh token was used twice
+        ///   - "s:export" and "s:download" if a data export was requested or downloaded
+        ///   - "s:inactivity" if the account will be deleted unless it is used
+        ///   - "s:deletion" if the account was scheduled for deletion
+        ///   - "s:push-off" if the `push` consent was withdrawn. The server tries once to deliver it, and then deletes the token.
+        ///   - "s:staff" if a case needs the attention of staff
+        ///   - "s:status" if a sanction was imposed or lifted
+        ///   - "s:case" if a report or request has a reply or a decision
         public var tag: String
         /// Omitted for invitations, notices about people and security alerts.
         public var conversationId: UInt64
@@ -9174,9 +9309,9 @@ extension API {
         }
     }
 
-    /// PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
-    /// and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
-    /// sender nor text.
+    /// PushSettings are a user's notification preferences. The zero values are the defaults. Hidden chats are never
+    /// pushed, and a message request is pushed once, without its text. In a chat where the user is discreet,
+    /// notifications show neither sender nor text.
     public struct PushSettings: Codable, Equatable, Sendable {
         /// Turns off everything except security alerts, which ignore all settings but `language`.
         public var off: Bool
@@ -9312,7 +9447,7 @@ extension API {
 
     /// ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
     /// fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
-    /// reactions.
+    /// reactions. Compare with the form that the server returns, not the one that you sent.
     public struct ReactRequest: Codable, Equatable, Sendable {
         public var conversationId: UInt64
         public var requestId: String
@@ -10564,7 +10699,8 @@ extension API {
         public var seq: UInt64
         /// Unix milliseconds.
         public var at: Int64
-        /// Whether the app's pre-send callback changed the content. The MessageSent event has the new content.
+        /// Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+        /// does not repeat it, because a stored reply must not outlive a revoked text.
         public var rewritten: Bool
 
         public init(seq: UInt64 = 0, at: Int64 = 0, rewritten: Bool = false) {
@@ -11628,7 +11764,7 @@ extension API {
     /// units, as in JavaScript, Java and NSString. Entities can be nested, but must not overlap partially.
     public struct TextEntity: Codable, Equatable, Sendable {
         /// "bold", "italic", "underline", "strike", "spoiler", "code", "pre" (a code block), "quote", "link",
-        /// "mention" or "hashtag". Unknown types are delivered unchanged.
+        /// "mention", "mention_all" or "hashtag". Unknown types are delivered unchanged.
         public var type: String
         /// The start of the range.
         public var offset: Int
@@ -12373,7 +12509,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "c3b75fe0412025a9"
+    static let schemaVersion = "56e8992500a68687"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

@@ -20,7 +20,7 @@ public final class Api {
       return new Method<>("Messages.Edit", EditRequest.getDefaultInstance(), EditResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Messages.Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked. Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it remains as an empty placeholder for them, unless `with_replies` is set. <p>Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each other's messages. */
+    /** Messages.Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked. Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it remains as an empty placeholder for them, unless `with_replies` is set. <p>Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each other's messages. <p>The event does not reach former members, so their devices keep the message. */
     public static Method<RevokeRequest, RevokeResponse> revoke() {
       return new Method<>("Messages.Revoke", RevokeRequest.getDefaultInstance(), RevokeResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -30,7 +30,7 @@ public final class Api {
       return new Method<>("Messages.Delete", DeleteRequest.getDefaultInstance(), DeleteResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Messages.ClearHistory deletes a conversation's messages for the caller only, and sends MessagesHidden to the caller's devices. Rejoining does not restore them. Current and former members can call it. For tribes, pages, comments and rooms, it fails with `clear_history_unsupported`. To clear a direct conversation for both users, call Directs.Clear. */
+    /** Messages.ClearHistory deletes a conversation's messages for the caller only, and sends MessagesHidden to the caller's devices. Rejoining does not restore them. Current and former members can call it. For tribes, pages, comments and rooms, it fails with `clear_history_unsupported`. To clear a direct conversation for both users, call Directs.Clear. <p>The messages also leave the caller's search results, shared files and data exports. Offline devices get `reset` for the dialog in their next sync. After a member clears a chat, live events no longer embed quotes of older messages. */
     public static Method<ClearHistoryRequest, ClearHistoryResponse> clearHistory() {
       return new Method<>("Messages.ClearHistory", ClearHistoryRequest.getDefaultInstance(), ClearHistoryResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -56,7 +56,7 @@ public final class Api {
     }
   }
 
-  /** Assistants are users whose messages are written by a language model. Their user IDs start with "assistant~". To ask a question, open a direct conversation with an assistant (Directs.Open) and send a text message. In a group, add the assistant, then mention it or reply to it. The asker must first consent to the purpose "assistants" (Consents.Give). <p>Answers are streamed: AnswerPending announces the answer, and AnswerChunk signals carry its text. The answer is then stored exactly once, as a reply to the question with `generated` set, and AnswerEnded follows. A marker such as [3] in the text cites the third source in the answer's receipt. <p>The model sees only the question, the preceding chat history (in a group, the message being replied to), and data that the asker has granted access to. */
+  /** Assistants are users whose messages are written by a language model. Their user IDs start with "assistant~". To ask a question, open a direct conversation with an assistant (Directs.Open) and send a text message. In a group, add the assistant, then mention it or reply to it. The asker must first consent to the purpose "assistants" (Consents.Give). <p>Answers are streamed: AnswerPending announces the answer, and AnswerChunk signals carry its text. The answer is then stored exactly once, as a reply to the question with `generated` set, and AnswerEnded follows. A marker such as [3] in the text cites the third source in the answer's receipt. <p>The model sees only the question, the preceding chat history (in a group, the message being replied to), and data that the asker has granted access to. <p>If the provider or the server fails, the answer starts over with a higher `attempt`, for up to three attempts. After a crash, that can take 20 seconds. Forwards, search and push notifications have only the part of an answer that fits in its message. A user has one direct conversation with each assistant. <p>An assistant reads only the caption of an image or file; without one, the answer ends with NO_TEXT. An answer is visible to everyone who is a member when it finishes. In a group, it can contain links only if both the assistant and the asker may send them. Its text is discarded if the chat's auto-delete timer is turned off or extended meanwhile. When the asker deletes their account, the answers in groups are deleted or kept along with the asker's messages. */
   public static final class Assistants {
     private Assistants() {}
 
@@ -75,7 +75,7 @@ public final class Api {
       return new Method<>("Assistants.Text", AnswerTextRequest.getDefaultInstance(), AnswerTextResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Assistants.Receipt reports which data was sent to the model for an answer. Anyone who can read the answer may call it, but only the asker sees every source. Other callers see their own messages and the cited sources, and get empty entries for the rest. */
+    /** Assistants.Receipt reports which data was sent to the model for an answer. Anyone who can read the answer may call it, but only the asker sees every source. Other callers see their own messages and the cited sources, and get empty entries for the rest. <p>By comparing the receipt with the chat, the asker can work out whose messages were omitted, but not why. */
     public static Method<AnswerReceiptRequest, AnswerReceipt> receipt() {
       return new Method<>("Assistants.Receipt", AnswerReceiptRequest.getDefaultInstance(), AnswerReceipt.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -85,12 +85,12 @@ public final class Api {
       return new Method<>("Assistants.Stop", StopAnswerRequest.getDefaultInstance(), StopAnswerResponse.getDefaultInstance(), 0, 0, 1);
     }
 
-    /** Assistants.Grant allows an assistant to read certain data when it answers the caller. It replaces an existing grant with the same scope and conversation. In a group, the assistant uses only grants for that group, because all members see the answer. <p>It fails with `assistant_consent_required` if the caller has not consented to the purpose "assistants", and with `too_many_grants` if the caller already has 20 grants. <p>It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation. */
+    /** Assistants.Grant allows an assistant to read certain data when it answers the caller. It replaces an existing grant with the same scope and conversation. In a group, the assistant uses only grants for that group, because all members see the answer. It also skips the messages and threads that some members, or a public group's visitors, cannot read. <p>The model receives each message's text, including spoilers, its link, and the first word of its author's name. For a meetup, it also receives the dates, but never the location. <p>The context of one question is limited to the assistant's `context_bytes` and 500 messages. Comments can use half of it, plus any space that posts leave unused. A model can read or search only the latest 100 comments on each of the latest 100 posts that have comments. <p>A mention of a user whom the asker does not know becomes "somebody", unless that user's own message appears earlier in the context. Members of the same open tribe count as strangers. A name in plain text is not a mention, and is sent to the model. <p>It fails with `assistant_consent_required` if the caller has not consented to the purpose "assistants", and with `too_many_grants` if the caller already has 20 grants. <p>It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation. */
     public static Method<GrantRequest, GrantResponse> grant() {
       return new Method<>("Assistants.Grant", GrantRequest.getDefaultInstance(), GrantResponse.getDefaultInstance(), 0, 0, 3);
     }
 
-    /** Assistants.Revoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and their text is discarded. Earlier answers that used it are no longer included in the model's context. */
+    /** Assistants.Revoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and their text is discarded. Finished answers that used it stay in the conversation, but are never sent to the model again. <p>An answer is part of the model's context only while the question holds all of that answer's grants. A follow-up question therefore cannot refer to an answer that used a single-use grant or another member's grant. The asker and the authors of all its sources must also still allow SHOW_TO_ASSISTANT, including the sources of earlier answers that it built on. Forwarded answers, and answers with more than 400 source authors, are never sent. */
     public static Method<RevokeGrantRequest, RevokeGrantResponse> revoke() {
       return new Method<>("Assistants.Revoke", RevokeGrantRequest.getDefaultInstance(), RevokeGrantResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
@@ -100,12 +100,12 @@ public final class Api {
       return new Method<>("Assistants.Grants", ListGrantsRequest.getDefaultInstance(), ListGrantsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Assistants.Usage returns a page of the caller's usage records, one per question, newest first. Records expire after `assistant_record_ttl`. */
+    /** Assistants.Usage returns a page of the caller's usage records, one per question, newest first. A record has the time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`. <p>A record includes the text of the question and the answer only if an adult has given the "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or deletes the question. Text is never recorded for questions in groups, protected or disappearing questions, or answers that are based on other users' messages. */
     public static Method<ListUsageRequest, ListUsageResponse> usage() {
       return new Method<>("Assistants.Usage", ListUsageRequest.getDefaultInstance(), ListUsageResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
 
-    /** Assistants.Audit returns a page of a user's usage records to a server key. The access is recorded in the user's security log. <p>HTTP only. Requires a server key. */
+    /** Assistants.Audit returns a page of a user's usage records to a server key with the `moderate` scope. The access is recorded in the user's security log. <p>HTTP only. Requires a server key. */
     public static Method<AuditUsageRequest, ListUsageResponse> audit() {
       return new Method<>("Assistants.Audit", AuditUsageRequest.getDefaultInstance(), ListUsageResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
     }
@@ -165,7 +165,7 @@ public final class Api {
       return new Method<>("Bots.Delete", DeleteBotRequest.getDefaultInstance(), DeleteBotResponse.getDefaultInstance(), 0, 2, 0);
     }
 
-    /** Bots.Menu returns the bots of a direct conversation or group with their commands, and the caller's reply keyboard. Call it again after a message with any markup other than an inline keyboard. */
+    /** Bots.Menu returns the bots of a direct conversation or group with their commands, and the caller's reply keyboard. Call it if DialogInfo has `bots`, and again after a message with any markup other than an inline keyboard. */
     public static Method<BotMenuRequest, BotMenuResponse> menu() {
       return new Method<>("Bots.Menu", BotMenuRequest.getDefaultInstance(), BotMenuResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -196,7 +196,7 @@ public final class Api {
     }
   }
 
-  /** Inline lets a user type "&#64;bot query" in any unencrypted chat, and send one of the bot's results. Call Allow once per bot, Query while the user types, and then Prepare and Messages.Send. The server never stores queries or unsent results. */
+  /** Inline lets a user type "&#64;bot query" in any unencrypted chat, and send one of the bot's results. Call Allow once per bot, Query while the user types, and then Prepare and Messages.Send. The server never stores queries or unsent results. <p>A sent result is the user's message, labeled "via &#64;bot". Its author can delete it, but cannot edit it. The bot can edit it for as long as the author can write in the chat. */
   public static final class Inline {
     private Inline() {}
 
@@ -215,7 +215,7 @@ public final class Api {
       return new Method<>("Inline.List", ListInlineBotsRequest.getDefaultInstance(), ListInlineBotsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Inline.Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and the type of the chat, but not which chat it is. <p>It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10 seconds, or when the caller's next query replaces it. <p>HTTP only. */
+    /** Inline.Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and the type of the chat, but not which chat it is. <p>It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10 seconds, or when the caller's next query replaces it. In a cluster, a change of leader also fails it. <p>HTTP only. */
     public static Method<InlineQueryRequest, InlineQueryResponse> query() {
       return new Method<>("Inline.Query", InlineQueryRequest.getDefaultInstance(), InlineQueryResponse.getDefaultInstance(), Method.HTTPOnly, 0, 2);
     }
@@ -225,13 +225,13 @@ public final class Api {
       return new Method<>("Inline.Thumbnail", InlineThumbnailRequest.getDefaultInstance(), InlineThumbnailResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
 
-    /** Inline.Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If the result has a file, Prepare stores a copy as one of the caller's files. <p>HTTP only. */
+    /** Inline.Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If the result has a file, Prepare stores a copy as one of the caller's files. The copy counts toward their quota, and stays if the bot's original is deleted. <p>HTTP only. */
     public static Method<PrepareInlineResultRequest, InlineMessage> prepare() {
       return new Method<>("Inline.Prepare", PrepareInlineResultRequest.getDefaultInstance(), InlineMessage.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
   }
 
-  /** Translations translates messages and transcribes voice messages and videos, for the caller only. An external provider receives the text and target language, or the audio, without user or conversation IDs. <p>Protected messages, disappearing messages and messages whose author disallows SHOW_TO_ASSISTANT are never sent to the provider. The server does not store results, and clients should delete them along with the message. */
+  /** Translations translates messages and transcribes voice messages and videos, for the caller only. An external provider receives the text and target language, or the audio, without user or conversation IDs. <p>Protected messages, disappearing messages and messages whose author disallows SHOW_TO_ASSISTANT are never sent to the provider. The server does not store results, and clients should delete them along with the message. <p>Forwarded copies of disappearing messages, comments on them, forwarded messages with no named author and messages by erased users are not sent either. An unsigned channel post has no author whose rule could apply, so it can be sent. An assistant's answer is sent only if every author that it might quote allows it, and none of its source conversations is protected. A forwarded answer is never sent. */
   public static final class Translations {
     private Translations() {}
 
@@ -240,12 +240,12 @@ public final class Api {
       return new Method<>("Translations.Capabilities", TranslationCapabilitiesRequest.getDefaultInstance(), TranslationCapabilitiesResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
     }
 
-    /** Translations.Translate translates the text or caption of a message or post that the caller can read. To translate a whole chat, call it for each message as it scrolls into view. The result is machine-generated, so render it as plain text. <p>It fails with `translation_consent_required` without the "translation" consent, and with `daily_translation_limit_reached` beyond `translated_chars_per_day`. <p>HTTP only. */
+    /** Translations.Translate translates the text or caption of a message or post that the caller can read. To translate a whole chat, call it for each message as it scrolls into view. The result is machine-generated, so render it as plain text. The provider receives each mention as the first word of a name or "somebody". Spoilers are not translated. <p>Results are cached per message in memory for 24 hours. A cached result takes as long as the original request, including any time spent loading a model, because a faster reply would reveal that someone has read the message. <p>It fails with `translation_consent_required` without the "translation" consent, and with `daily_translation_limit_reached` beyond `translated_chars_per_day`. A failed request still uses quota, unless the provider was down. <p>HTTP only. */
     public static Method<TranslateRequest, TranslateResponse> translate() {
       return new Method<>("Translations.Translate", TranslateRequest.getDefaultInstance(), TranslateResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
     }
 
-    /** Translations.Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only the audio track. The caller must be able to read the message, and the call can take several minutes. <p>It fails with `transcription_consent_required` without the "transcription" consent, and with `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium, other users get `premium_required`. <p>HTTP only. */
+    /** Translations.Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only the audio track. The caller must be able to read the message, and the call can take several minutes. <p>Voice messages in AAC (ADTS), FLAC or Vorbis format are not supported. A video must be MP4, QuickTime or WebM with AAC or Opus audio, and cannot be part of an album or a post. <p>Each call that loads a recording uses at least 10 seconds of quota. The duration comes from audio frames or MP4 tables, without decoding, so a crafted file of up to 10 MB can contain more audio than is charged. <p>It fails with `transcription_consent_required` without the "transcription" consent, and with `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium, other users get `premium_required`. <p>HTTP only. */
     public static Method<TranscribeRequest, TranscribeResponse> transcribe() {
       return new Method<>("Translations.Transcribe", TranscribeRequest.getDefaultInstance(), TranscribeResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
     }
@@ -261,7 +261,7 @@ public final class Api {
     }
   }
 
-  /** Payments lets users pay the invoices of bots. Call Form, Begin and Checkout, open the provider's page, and poll GetOrder for the result. Card data goes only to the provider, and money only to the seller. */
+  /** Payments lets users pay the invoices of bots. Card data goes only to the provider, and money only to the seller. <p>Show a Pay button below a message with `invoice` content, unless it has a keyboard. Call Form and Begin, and poll GetOrder until the order is READY. Then call Checkout over HTTP, open its URL in a browser, and poll until the order is PAID or has a `failure`. Orders send no events. */
   public static final class Payments {
     private Payments() {}
 
@@ -270,7 +270,7 @@ public final class Api {
       return new Method<>("Payments.Form", PaymentFormRequest.getDefaultInstance(), PaymentFormResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Payments.Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the address to the bot, which has 10 seconds to offer shipping options. */
+    /** Payments.Begin creates an order. It cancels the caller's unpaid order for the same invoice, and closes that order's page. If a payment for the invoice is already on hold, it returns that order instead. For a flexible invoice, it sends the address to the bot, which has 10 seconds to offer shipping options. <p>It rejects a name, email address or shipping address that contains a card number. A user can start 100 orders per day, and save cards with 50 sellers. */
     public static Method<BeginPaymentRequest, BeginPaymentResponse> begin() {
       return new Method<>("Payments.Begin", BeginPaymentRequest.getDefaultInstance(), BeginPaymentResponse.getDefaultInstance(), 0, 0, 1);
     }
@@ -320,7 +320,7 @@ public final class Api {
       return new Method<>("Premium.Subscribe", SubscribePremiumRequest.getDefaultInstance(), SubscribePremiumResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
 
-    /** Premium.SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the end of the paid period. <p>HTTP only. */
+    /** Premium.SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the end of the paid period. A subscription's card cannot be changed: cancel, and subscribe again after the period. <p>HTTP only. */
     public static Method<SetPremiumRenewalRequest, SetPremiumRenewalResponse> setRenewal() {
       return new Method<>("Premium.SetRenewal", SetPremiumRenewalRequest.getDefaultInstance(), SetPremiumRenewalResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
     }
@@ -345,7 +345,7 @@ public final class Api {
       return new Method<>("Sponsored.Get", GetSponsoredRequest.getDefaultInstance(), GetSponsoredResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
     }
 
-    /** Sponsored.Record reports what the caller did with an ad. The server stores only daily totals, which ads the caller has hidden, and which prepaid ads they have seen. It ignores an ad that Get would not return. <p>HTTP only. */
+    /** Sponsored.Record reports what the caller did with an ad. The server stores only daily totals, which ads the caller has hidden, and which prepaid ads they have seen. It ignores an ad that Get would not return. A hidden or reported ad is not shown to the caller again. <p>Each node counts a user's view or click at most once every 5 minutes, and stores its totals once a minute, so a crash loses the last minute. <p>HTTP only. */
     public static Method<RecordSponsoredRequest, RecordSponsoredResponse> record() {
       return new Method<>("Sponsored.Record", RecordSponsoredRequest.getDefaultInstance(), RecordSponsoredResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
     }
@@ -370,12 +370,12 @@ public final class Api {
       return new Method<>("Ads.List", ListAdsRequest.getDefaultInstance(), ListAdsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Ads.Create stores a draft at the current price. Its budget cannot change afterward. */
+    /** Ads.Create stores a draft at the current price. Its budget cannot change afterward. A draft must be paid within 30 days. A user can have 20 orders, and create 10 per day. Known minors cannot buy ads. */
     public static Method<CreateAdRequest, CreateAdResponse> create() {
       return new Method<>("Ads.Create", CreateAdRequest.getDefaultInstance(), CreateAdResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Ads.Edit replaces an ad. A running ad stops until staff approve it again. Edit fails with `ad_status_conflict` unless the status is DRAFT, RUNNING or REJECTED. */
+    /** Ads.Edit replaces an ad. A running ad stops until staff approve it in a new case, and there is no new charge. Edit fails with `ad_status_conflict` unless the status is DRAFT, RUNNING or REJECTED. */
     public static Method<EditAdRequest, EditAdResponse> edit() {
       return new Method<>("Ads.Edit", EditAdRequest.getDefaultInstance(), EditAdResponse.getDefaultInstance(), 0, 1, 0);
     }
@@ -385,12 +385,12 @@ public final class Api {
       return new Method<>("Ads.AddAudience", AddAdAudienceRequest.getDefaultInstance(), AddAdAudienceResponse.getDefaultInstance(), 0, 0, 0);
     }
 
-    /** Ads.Delete stops and deletes an order. It releases a hold on the card, or refunds the unspent budget. */
+    /** Ads.Delete stops and deletes an order. It closes an open case, and releases a hold on the card or refunds the unspent budget. Deleting the account does the same. */
     public static Method<DeleteAdRequest, DeleteAdResponse> delete() {
       return new Method<>("Ads.Delete", DeleteAdRequest.getDefaultInstance(), DeleteAdResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Ads.Pay returns the URL of the provider's checkout page for a draft. It returns the same URL until that page is paid or expires. The budget is put on hold, and charged when staff approve the ad. <p>With `audience_only`, it fails with `ad_audience_incomplete` until at least `max_viewers` numbers are uploaded. Otherwise, it makes the audience final. <p>HTTP only. */
+    /** Ads.Pay returns the URL of the provider's checkout page for a draft. It returns the same URL until that page is paid or expires. The budget is put on hold, and charged when staff approve the ad. <p>An order has one checkout at a time, so it is charged once, even from two devices. If the hold expires before the approval, the ad becomes a draft with `hold_expired`, and runs once it is paid again. <p>With `audience_only`, it fails with `ad_audience_incomplete` until at least `max_viewers` numbers, and at least `sponsored_min_audience`, are uploaded. Otherwise, it makes the audience final. If too few numbers match, it then fails with `ad_audience_too_small` before any payment, and the advertiser must create a new ad. <p>HTTP only. */
     public static Method<PayAdRequest, PayAdResponse> pay() {
       return new Method<>("Ads.Pay", PayAdRequest.getDefaultInstance(), PayAdResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
@@ -420,7 +420,7 @@ public final class Api {
       return new Method<>("Channels.View", ViewRequest.getDefaultInstance(), ViewResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Channels.Views returns the view counts of up to 100 channel posts. The caller must be a subscriber. For tribes and pages, see Posts.View. */
+    /** Channels.Views returns the view counts of up to 100 channel posts. The caller must be a subscriber, unless the channel is public. For tribes and pages, see Posts.View. */
     public static Method<ViewsRequest, ViewsResponse> views() {
       return new Method<>("Channels.Views", ViewsRequest.getDefaultInstance(), ViewsResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -436,7 +436,7 @@ public final class Api {
     }
   }
 
-  /** People returns user cards. A card contains the parts of a user's profile and presence that the caller may see, and the actions that the caller may take. Each user controls this with the Privacy service. <p>For live updates, subscribe to the channel "p:&lt;user id&gt;". The subscribe reply contains the current card, and a new card is published within a second of any change, including going online or offline. Publications have no offset and may be lost, so resubscribe after a disconnect to get the current card. The subscribe command's data may be {"conversation_id": 1}, as in GetPeopleRequest. */
+  /** People returns user cards. A card contains the parts of a user's profile and presence that the caller may see, and the actions that the caller may take. Each user controls this with the Privacy service. <p>For live updates, subscribe to the channel "p:&lt;user id&gt;". The subscribe reply contains the current card, and a new card is published within a second of any change, including going online or offline. Publications have no offset and may be lost, so resubscribe after a disconnect to get the current card. The subscribe command's data may be {"conversation_id": 1}, as in GetPeopleRequest. <p>A user's card can have 1,000 subscribers. Further clients must call Get. If a group grows too large for its members to count as acquaintances, their cards change only at the next event. */
   public static final class People {
     private People() {}
 
@@ -535,7 +535,7 @@ public final class Api {
   public static final class Directs {
     private Directs() {}
 
-    /** Directs.Open returns the caller's direct conversation with another user, creating it if needed. <p>The recipient's privacy rules determine the result. If the caller may message them, the conversation opens normally. If the caller may only send a message request, it appears in the recipient's requests, and the caller can send up to `max_request_messages` messages until it is accepted. Otherwise the call appears to succeed but no messages are delivered, or it fails with `cannot_message_user` if `silent_refusals` is false. <p>It fails with `recipient_blocked` if the caller has blocked the user, and with `too_many_message_requests` beyond `max_requests_per_day`. */
+    /** Directs.Open returns the caller's direct conversation with another user, creating it if needed. <p>The recipient's privacy rules determine the result. If the caller may message them, the conversation opens normally. If the caller may only send a message request, it appears in the recipient's requests, and the caller can send up to `max_request_messages` messages until it is accepted. Otherwise the call appears to succeed but no messages are delivered, or it fails with `cannot_message_user` if `silent_refusals` is false. <p>It fails with `recipient_blocked` if the caller has blocked the user, and with `too_many_message_requests` beyond `max_requests_per_day`. <p>A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their limit of messages, which they can notice. */
     public static Method<OpenDirectRequest, OpenDirectResponse> open() {
       return new Method<>("Directs.Open", OpenDirectRequest.getDefaultInstance(), OpenDirectResponse.getDefaultInstance(), 0, 2, 3);
     }
@@ -545,12 +545,12 @@ public final class Api {
       return new Method<>("Directs.Accept", AcceptDirectRequest.getDefaultInstance(), AcceptDirectResponse.getDefaultInstance(), 0, 1, 2);
     }
 
-    /** Directs.Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The other user is not notified, and their messages are not delivered until the caller opens the conversation again. In both cases, the history is permanently deleted for the caller. For an open conversation, it fails with `not_message_request`. */
+    /** Directs.Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The other user is not notified, and their messages are not delivered until the caller opens the conversation again. In both cases, the history is permanently deleted for the caller. For an open conversation, it fails with `not_message_request`. The caller can then no longer revoke their messages in it. After an unblock, the chat returns empty, with any auto-delete timer that the blocked user has set. */
     public static Method<DeclineDirectRequest, DeclineDirectResponse> decline() {
       return new Method<>("Directs.Decline", DeclineDirectRequest.getDefaultInstance(), DeclineDirectResponse.getDefaultInstance(), 0, 1, 2);
     }
 
-    /** Directs.Clear deletes the history of a direct conversation for both users, and sends MessagesExpired to their devices. Forwarded copies are revoked, and concurrently sent messages are kept. A peer who has blocked the caller keeps their history but cannot forward it; the caller cannot detect this. <p>Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with `clear_history_disabled`. A conversation with an assistant can always be cleared. */
+    /** Directs.Clear deletes the history of a direct conversation for both users, and sends MessagesExpired to their devices. Forwarded copies are revoked, and concurrently sent messages are kept. A peer who has blocked the caller keeps their history but cannot forward it; the caller cannot detect this. <p>Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with `clear_history_disabled`. A conversation with an assistant can always be cleared. Clearing has no policy key of its own, which could contradict the keys for revoking messages. */
     public static Method<ClearDirectRequest, ClearDirectResponse> clear() {
       return new Method<>("Directs.Clear", ClearDirectRequest.getDefaultInstance(), ClearDirectResponse.getDefaultInstance(), 0, 1, 2);
     }
@@ -591,7 +591,7 @@ public final class Api {
     }
   }
 
-  /** Folders stores the caller's chat folders and syncs them between devices. A folder is a private, named filter that clients apply to the chat list. */
+  /** Folders stores the caller's chat folders and syncs them between devices. A folder is a private, named filter that clients apply to the chat list. Dialogs.List cannot filter by folder. Folders are in data exports, and are deleted with the account. */
   public static final class Folders {
     private Folders() {}
 
@@ -650,12 +650,12 @@ public final class Api {
       return new Method<>("Groups.Members", GroupMembersRequest.getDefaultInstance(), GroupMembersResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Groups.Activity lists the changes that clients show between messages, such as joins and renames, newest first. The caller must be a member, and gets only the changes within their visible history. Channels and large groups do not record who joined or left, and tribes record nothing. */
+    /** Groups.Activity lists the changes that clients show between messages, such as joins and renames, newest first. The caller must be a member, and gets only the changes within their visible history. Channels and large groups do not record who joined or left, and tribes record nothing. <p>Call it for the range of seqs on screen, and sort its items among the messages by `seq`. Call it again after a reconnect, a membership event, GroupChanged, GroupPhotoChanged, MessagesHidden or MessagesExpired. Items are never unread and send no notifications. Each is deleted when the message after it expires. */
     public static Method<GroupActivityRequest, GroupActivityResponse> activity() {
       return new Method<>("Groups.Activity", GroupActivityRequest.getDefaultInstance(), GroupActivityResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right. <p>A user receives an invitation instead of being added if their privacy settings do not let the caller add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations expire after `invitation_window`. Clients should handle `too_many_members` and `daily_invitation_limit_reached`. <p>If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a join request, and bots and assistants are refused. */
+    /** Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right. <p>A user receives an invitation instead of being added if their privacy settings do not let the caller add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations expire after `invitation_window`. Clients should handle `too_many_members` and `daily_invitation_limit_reached`. <p>If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a join request, and bots and assistants are refused. <p>An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the block from that. */
     public static Method<InviteRequest, InviteResponse> invite() {
       return new Method<>("Groups.Invite", InviteRequest.getDefaultInstance(), InviteResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -695,7 +695,7 @@ public final class Api {
       return new Method<>("Groups.Decline", DeclineInvitationRequest.getDefaultInstance(), DeclineInvitationResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.Leave removes the caller from a conversation. <p>If the caller is the owner, ownership passes to the admin who joined first or, except in a channel, to a regular member. Members who were added and have never written are chosen last, and never in a channel or an open group. Members who have blocked the caller are skipped, as are non-admins who have blocked the user who added them. If no remaining member qualifies, Leave fails with `owner_cannot_leave`. */
+    /** Groups.Leave removes the caller from a conversation. <p>If the caller is the owner, ownership passes to the admin who joined first or, except in a channel, to a regular member. Members who were added and have never written are chosen last, and never in a channel or an open group. Members who have blocked the caller are skipped, as are non-admins who have blocked the user who added them. If no remaining member qualifies, Leave fails with `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks. Erasing the owner's account follows the same rules. */
     public static Method<LeaveRequest, LeaveResponse> leave() {
       return new Method<>("Groups.Leave", LeaveRequest.getDefaultInstance(), LeaveResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -715,7 +715,7 @@ public final class Api {
       return new Method<>("Groups.Unban", UnbanRequest.getDefaultInstance(), UnbanResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.SetRole changes a member's rank to MEMBER, ADMIN or OWNER. Only the owner can call it, except that admins can demote themselves. After a transfer of ownership, the former owner becomes an admin, or a member if `max_admins` has been reached. <p>A promotion fails with `role_not_assignable` if the member has blocked the caller. In two cases, the member's privacy settings must also allow the caller to add them to groups:   - The member was added to a channel or an open group, and has never written in it.   - The member has blocked the user who added them. */
+    /** Groups.SetRole changes a member's rank to MEMBER, ADMIN or OWNER. Only the owner can call it, except that admins can demote themselves. After a transfer of ownership, the former owner becomes an admin, or a member if `max_admins` has been reached. <p>A promotion fails with `role_not_assignable` if the member has blocked the caller. In two cases, the member's privacy settings must also allow the caller to add them to groups:   - The member was added to a channel or an open group, and has never written in it.   - The member has blocked the user who added them. <p>The error can therefore reveal a block. Roles from before a block remain, and a second account can still promote a member who joined by themselves. */
     public static Method<SetRoleRequest, SetRoleResponse> setRole() {
       return new Method<>("Groups.SetRole", SetRoleRequest.getDefaultInstance(), SetRoleResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -725,7 +725,7 @@ public final class Api {
       return new Method<>("Groups.Change", ChangeGroupRequest.getDefaultInstance(), ChangeGroupResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.SetUsername makes a group or channel public under a username, or private if the username is empty, and sends GroupChanged. Only the owner can call it, and only an adult can make a chat public. Chats and users share one namespace and the rules of Profiles.ClaimName. <p>Any signed-in user who is not banned can find a public chat and read it with Messages.History. Messages from before it became public stay hidden from non-members and from users who join later. <p>Making a chat public turns off `history_hidden`, and changes the join rule INVITED to OPEN. Making it private sets the join rule to INVITED. A chat also becomes private if someone else claims its new username at the same moment. */
+    /** Groups.SetUsername makes a group or channel public under a username, or private if the username is empty, and sends GroupChanged. Only the owner can call it, and only an adult can make a chat public. Chats and users share one namespace and the rules of Profiles.ClaimName. <p>Any signed-in user who is not banned can find a public chat and read it with Messages.History. Messages from before it became public stay hidden from non-members and from users who join later. <p>Making a chat public turns off `history_hidden`, and changes the join rule INVITED to OPEN. Making it private sets the join rule to INVITED. A chat also becomes private if someone else claims its new username at the same moment. <p>The username is also released when the chat is dissolved or its last member leaves. Others can claim it 30 minutes later. */
     public static Method<SetGroupUsernameRequest, SetGroupUsernameResponse> setUsername() {
       return new Method<>("Groups.SetUsername", SetGroupUsernameRequest.getDefaultInstance(), SetGroupUsernameResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -755,7 +755,7 @@ public final class Api {
       return new Method<>("Groups.DeleteRole", DeleteCustomRoleRequest.getDefaultInstance(), DeleteCustomRoleResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.AssignRoles adds and removes a member's custom roles. It requires MANAGE_ROLES, and the caller must outrank the member. Assigning a role that allows any right follows the promotion rules of SetRole (`role_not_assignable`). <p>Members can always remove their own roles. However, the rights that a role denies stay denied if the member removes it themselves, or leaves and rejoins. */
+    /** Groups.AssignRoles adds and removes a member's custom roles. It requires MANAGE_ROLES, and the caller must outrank the member. Assigning a role that allows any right follows the promotion rules of SetRole (`role_not_assignable`). <p>Members can always remove their own roles. However, the rights that a role denies stay denied if the member removes it themselves, or leaves and rejoins. <p>At most 100 members can have a moderator role. Members cannot be listed or counted by role, and other moderators see a new role or title only after they reload the member list. Two colluding moderators can remove a role from one of them, if that one leaves and rejoins as a member. */
     public static Method<AssignRolesRequest, AssignRolesResponse> assignRoles() {
       return new Method<>("Groups.AssignRoles", AssignRolesRequest.getDefaultInstance(), AssignRolesResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -775,7 +775,7 @@ public final class Api {
       return new Method<>("Groups.Restrict", RestrictMemberRequest.getDefaultInstance(), RestrictMemberResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.AskToJoin sends a join request to a conversation's moderators. Use it when the join rule is BY_REQUEST or the invite link requires approval. Calling it again replaces the request's text. <p>Requests expire after 30 days, and a user can have up to 20 pending (`too_many_own_join_requests`). After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`). */
+    /** Groups.AskToJoin sends a join request to a conversation's moderators. Use it when the join rule is BY_REQUEST or the invite link requires approval. Calling it again replaces the request's text. <p>Requests expire after 30 days, and a user can have up to 20 pending (`too_many_own_join_requests`). After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`). A conversation holds 500 pending requests, which an attacker with many accounts can fill. */
     public static Method<AskToJoinRequest, AskToJoinResponse> askToJoin() {
       return new Method<>("Groups.AskToJoin", AskToJoinRequest.getDefaultInstance(), AskToJoinResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -830,13 +830,13 @@ public final class Api {
       return new Method<>("Modes.SetDiscreet", SetDiscreetRequest.getDefaultInstance(), SetDiscreetResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Modes.SetProtected turns content protection on or off, and emits ProtectionChanged. Messages in a protected conversation cannot be forwarded, but existing copies are kept. In a group or channel, the caller needs the CHANGE_SETTINGS right. <p>In a direct conversation, each user has their own setting, and protection applies while either is on. The caller's setting does not affect a peer who has not replied yet or had already blocked the caller. */
+    /** Modes.SetProtected turns content protection on or off, and emits ProtectionChanged. Messages in a protected conversation cannot be forwarded, but existing copies are kept. In a group or channel, the caller needs the CHANGE_SETTINGS right. <p>In a direct conversation, each user has their own setting, and protection applies while either is on. The caller's setting does not affect a peer who has not replied yet or had already blocked the caller. <p>Replying applies the peer's protection to earlier messages too. In a group, protection also covers the messages that former members can still read, so they can detect it. A user's export includes only their own messages from a protected conversation. */
     public static Method<SetProtectedRequest, SetProtectedResponse> setProtected() {
       return new Method<>("Modes.SetProtected", SetProtectedRequest.getDefaultInstance(), SetProtectedResponse.getDefaultInstance(), 0, 2, 1);
     }
   }
 
-  /** Rooms are live chats whose messages are never stored. A user enters a room by subscribing to the channel `c:&lt;conversation id&gt;`, and leaves by unsubscribing or disconnecting. Occupants receive all messages except those from users they have blocked. Admins and the owner receive every message. <p>Any user who knows a room's ID may enter, unless they are banned, the owner has blocked them, or the room is full. Minors can enter only their own rooms and those owned by a friend, contact or guardian. <p>A room has no members and does not appear in chat lists. Other conversation methods do not work on rooms. */
+  /** Rooms are live chats whose messages are never stored. A user enters a room by subscribing to the channel `c:&lt;conversation id&gt;`, and leaves by unsubscribing or disconnecting. Occupants receive all messages except those from users they have blocked. The owner and adult admins receive every message, so that they can moderate. <p>Any user who knows a room's ID may enter, unless they are banned, the owner has blocked them, or the room is full. Minors can enter only their own rooms and those owned by a friend, contact or guardian. <p>A room has no members and does not appear in chat lists. Other conversation methods do not work on rooms. <p>All occupants see the name, announcement and attributes, even if they have blocked the admin who wrote them. <p>A room that a minor owns admits only users who may message that minor. If a user's age is corrected to that of a minor, these rules apply immediately, to the user and in up to 200 of their rooms. An occupant who loses access because a friendship or contact ends can stay until they reconnect, even if it ended because an adult posed as a minor. A minor's room rejects other users with the same error as a ban. */
   public static final class Rooms {
     private Rooms() {}
 
@@ -865,7 +865,7 @@ public final class Api {
       return new Method<>("Rooms.Dissolve", DissolveRoomRequest.getDefaultInstance(), DissolveRoomResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Rooms.Own returns a page of the rooms in which the caller is the owner or an admin. */
+    /** Rooms.Own returns a page of the rooms in which the caller is the owner or an admin. It omits a room that the admin can no longer enter. They keep the role, and can step down with SetStatus. */
     public static Method<OwnRoomsRequest, OwnRoomsResponse> own() {
       return new Method<>("Rooms.Own", OwnRoomsRequest.getDefaultInstance(), OwnRoomsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
@@ -880,7 +880,7 @@ public final class Api {
       return new Method<>("Rooms.People", RoomPeopleRequest.getDefaultInstance(), RoomPeopleResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Rooms.SetStatus mutes, bans or allowlists a user, offers them a role, or clears their status. A banned user is removed from the room immediately. <p>Admins and the owner may call it. Only the owner can offer roles or change an admin's status, but admins can step down. ADMIN can be offered only to an occupant whom People lists, and OWNER only to an admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer. */
+    /** Rooms.SetStatus mutes, bans or allowlists a user, offers them a role, or clears their status. A banned user is removed from the room immediately. <p>Admins and the owner may call it. Only the owner can offer roles or change an admin's status, but admins can step down. ADMIN can be offered only to an occupant whom People lists, and OWNER only to an admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer. A room has at most 99 admins. */
     public static Method<SetRoomStatusRequest, SetRoomStatusResponse> setStatus() {
       return new Method<>("Rooms.SetStatus", SetRoomStatusRequest.getDefaultInstance(), SetRoomStatusResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -906,7 +906,7 @@ public final class Api {
     }
   }
 
-  /** SavedMessages gives each user a private chat for notes, files and forwarded messages. It is a conversation of type SAVED. The user is its only member, and no one can join or leave it. */
+  /** SavedMessages gives each user a private chat for notes, files and forwarded messages. It is a conversation of type SAVED. The user is its only member, and no one can join or leave it. <p>Notes are never unread or pushed. Messages.Delete deletes them permanently, and so does deleting the account. Search and data exports include them. Server keys, webhooks and the tenant's message retention apply as in any other chat. */
   public static final class SavedMessages {
     private SavedMessages() {}
 
@@ -916,7 +916,7 @@ public final class Api {
     }
   }
 
-  /** Albums manages collections of up to 500 images and videos in a tribe or on a user's page. <p>An album is a post whose text is its title, marked with a text entity of type "album". Like any post, it is identified by its seq and has an audience, likes and comments. Messages.Revoke deletes it with all its items. To download an item's file, pass the album's `conversation_id` and `seq`. <p>An item is visible to the album's readers, except users who cannot read its uploader's posts. Use Reports.Send to report an item. A report with the reason PRIVACY is a removal request: it hides the item until the report is decided, unless a quarter of the album is already hidden. */
+  /** Albums manages collections of up to 500 images and videos in a tribe or on a user's page. <p>An album is a post whose text is its title, marked with a text entity of type "album". Like any post, it is identified by its seq and has an audience, likes and comments. Messages.Revoke deletes it with its creator's items. To download an item's file, pass the album's `conversation_id` and `seq`. <p>An item is visible to the album's readers, except users who cannot read its uploader's posts. Use Reports.Send to report an item. A report with the reason PRIVACY is a removal request: it hides the item until the report is decided, unless a quarter of the album is already hidden. */
   public static final class Albums {
     private Albums() {}
 
@@ -1016,7 +1016,7 @@ public final class Api {
     }
   }
 
-  /** Threads manages the replies to a message in a group, and the comments on a channel's post. That message is the thread's root. Like the comments on a tribe's post, a thread is a separate conversation. Call Open to get its ID, and use that with Messages.Send, History, Edit, Revoke and Reactions.React. Subscribe to its channel to receive its events. <p>Current members can read a thread if they can read its root. A thread has its chat's rights, slow mode, content protection and auto-delete timer. It is deleted with its root. In a channel, users who have blocked each other do not see each other's comments. Encrypted groups have no threads on the server. <p>The root's author, and users who reply or are mentioned, follow the thread automatically. A channel's admins count as the authors of its unsigned posts. A follower has an unread count, and gets a notice (see Notices) and a push notification for the first unread reply. */
+  /** Threads manages the replies to a message in a group, and the comments on a channel's post. That message is the thread's root. Like the comments on a tribe's post, a thread is a separate conversation. Call Open to get its ID, and use that with Messages.Send, History, Edit, Revoke and Reactions.React. Subscribe to its channel to receive its events. <p>Current members can read a thread if they can read its root. A thread has its chat's rights, slow mode, content protection and auto-delete timer. A thread with replies outlives its deleted root, which becomes a placeholder. It is deleted when its root expires or its chat is deleted. In a channel, users who have blocked each other do not see each other's comments. Encrypted groups have no threads on the server. <p>The root's author, and users who reply or are mentioned, follow the thread automatically. A channel's admins count as the authors of its unsigned posts. A follower has an unread count, and gets a notice (see Notices) and a push notification for the first unread reply. */
   public static final class Threads {
     private Threads() {}
 
@@ -1056,7 +1056,7 @@ public final class Api {
     }
   }
 
-  /** Notices is a user's activity list for tribes and pages: comments, replies, mentions, meetup updates and pending moderation tasks. These do not affect the unread counts of conversations. Notices also trigger push notifications. <p>A second list has the notices about friends, followers and contacts. */
+  /** Notices is a user's activity list for tribes and pages: comments, replies, mentions, meetup updates and pending moderation tasks. These do not affect the unread counts of conversations. Notices also trigger push notifications. <p>A second list has the notices about friends, followers and contacts. <p>A notice about join requests or reports ends once all are decided. If another moderator decides them before the user has read the notice, the user's next push notification can be up to an hour late. If a user leaves a post's audience, their mention notice is deleted. So are their notices about its comments, but only for about the 30 most recently notified users. */
   public static final class Notices {
     private Notices() {}
 
@@ -1081,11 +1081,11 @@ public final class Api {
     }
   }
 
-  /** Meetups manages the scheduled events of a tribe. A meetup is a post whose text contains the title, marked with a text entity of type "meetup", followed by the description. It has the post's audience, and can be commented on, shared and deleted like any post. A meetup has one or more dates, numbered from 1, each with its own seats and RSVPs. <p>Attendees receive a notice (see Notices.List) and a push notification when they get a seat from the waitlist, when the meetup changes or is canceled, and one day and one hour before it starts. */
+  /** Meetups manages the scheduled events of a tribe. A meetup is a post whose text contains the title, marked with a text entity of type "meetup", followed by the description. It has the post's audience, and can be commented on, shared and deleted like any post. A meetup has one or more dates, numbered from 1, each with its own seats and RSVPs. <p>Attendees receive a notice (see Notices.List) and a push notification when they get a seat from the waitlist, when the meetup changes or is canceled, and one day and one hour before it starts. They are notified in batches, one per second, so the last of 1,000 hears of a change after about half a minute. */
   public static final class Meetups {
     private Meetups() {}
 
-    /** Meetups.Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights. Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups are canceled. */
+    /** Meetups.Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights. Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups are canceled. <p>A tribe can have 100 upcoming meetups, or 300 including recently ended and canceled ones. Within each limit, 20 slots are reserved for moderators, and 20 for members who have no meetup yet. A member who is not a moderator can have 20, including recently ended and canceled ones. */
     public static Method<CreateMeetupRequest, CreateMeetupResponse> create() {
       return new Method<>("Meetups.Create", CreateMeetupRequest.getDefaultInstance(), CreateMeetupResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -1120,7 +1120,7 @@ public final class Api {
       return new Method<>("Meetups.Cancel", CancelMeetupRequest.getDefaultInstance(), CancelMeetupResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Meetups.Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe. <p>GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is strictly first come, first served: if the first user needs three seats and only two are free, those two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are too few seats or the waitlist is not empty. <p>An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone they know. */
+    /** Meetups.Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe. <p>GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is strictly first come, first served: if the first user needs three seats and only two are free, those two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are too few seats or the waitlist is not empty. <p>An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone they know. Unfriending or unfollowing the organizer does not delete it. */
     public static Method<AnswerMeetupRequest, AnswerMeetupResponse> answer() {
       return new Method<>("Meetups.Answer", AnswerMeetupRequest.getDefaultInstance(), AnswerMeetupResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -1146,7 +1146,7 @@ public final class Api {
     }
   }
 
-  /** Calendars manages iCalendar feed URLs that calendar apps can subscribe to. A GET request to a feed URL needs no token, and returns the meetups that its owner can currently read, including the addresses of those where they have a seat. Treat the URL as a secret. <p>All of a user's feeds are revoked when one of their devices is signed out remotely or reported as unrecognized. */
+  /** Calendars manages iCalendar feed URLs that calendar apps can subscribe to. A GET request to a feed URL needs no token, and returns the meetups that its owner can currently read, including the addresses of those where they have a seat. Treat the URL as a secret. <p>All of a user's feeds are revoked when one of their devices is signed out remotely or reported as unrecognized. <p>A feed has up to 500 dates, or fewer if descriptions are long. Dates with the owner's RSVP have the highest priority, and past dates the lowest. An IP address can fetch a user's feeds twice a minute, after a burst of 20. */
   public static final class Calendars {
     private Calendars() {}
 
@@ -1166,21 +1166,21 @@ public final class Api {
     }
   }
 
-  /** Discovery searches public content: listed and public tribes, public chats, upcoming public meetups, and the pages of adults who have consented to the purpose "listed_page" (Consents.Give). Each result is loaded and checked for the caller at request time, so it is never stale. Responses do not include a total count. <p>Find, Recommend and ListFeedback are commands only because they share a rate limit, `discoveries_per_minute`. */
+  /** Discovery searches public content: listed and public tribes, public chats, upcoming public meetups, and the pages of adults who have consented to the purpose "listed_page" (Consents.Give). Each result is loaded and checked for the caller at request time, so it is never stale. Responses do not include a total count. After a tribe's tags change, its meetups are reindexed 20 at a time, every 10 seconds. <p>Find, Recommend and ListFeedback are commands only because they share a rate limit, `discoveries_per_minute`. Half of it is a burst, and the other half the sustained rate. Failed requests count too. */
   public static final class Discovery {
     private Discovery() {}
 
-    /** Discovery.Find returns the items that match all filters in the request, roughly ordered from most to fewest members. A search for the kind MEETUP is ordered by date instead. A request without filters returns everything except pages. <p>Minors can search only for tribes, groups and channels, and cannot filter by district (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off. */
+    /** Discovery.Find returns the items that match all filters in the request, roughly ordered from most to fewest members. A search for the kind MEETUP is ordered by date instead. A request without filters returns everything except pages. <p>Minors can search only for tribes, groups and channels, and cannot filter by district (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off. <p>There is no stemming, typo tolerance, or sorting by relevance or distance. Only about 80 words of a meetup are indexed. Listings that are hidden from the caller shorten a page, whose cursor can reveal their position. */
     public static Method<DiscoverRequest, DiscoverResponse> find() {
       return new Method<>("Discovery.Find", DiscoverRequest.getDefaultInstance(), DiscoverResponse.getDefaultInstance(), 0, 0, 0);
     }
 
-    /** Discovery.Recommend suggests tribes that the caller has not joined, public posts and meetups, and optionally people, and gives a reason for each. The caller must be an adult who has consented to the purpose "recommendations". Suggestions are based on the caller's interests and feedback (SetFeedback), and on the tags and areas of the caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of the tribes in the caller's browsing history (Browsing.List). */
+    /** Discovery.Recommend suggests tribes that the caller has not joined, public posts and meetups, and optionally people, and gives a reason for each. The caller must be an adult who has consented to the purpose "recommendations". Suggestions are based on the caller's interests and feedback (SetFeedback), and on the tags and areas of the caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of the tribes in the caller's browsing history (Browsing.List). <p>The history contributes the 10 most viewed tribes that the caller has not joined, with the reason VIEWED. Deleting entries or withdrawing the consent applies to the next request, but a paused history stays in use. */
     public static Method<RecommendRequest, RecommendResponse> recommend() {
       return new Method<>("Discovery.Recommend", RecommendRequest.getDefaultInstance(), RecommendResponse.getDefaultInstance(), 0, 0, 0);
     }
 
-    /** Discovery.SetFeedback records whether the caller is interested in a tribe, post, meetup or person. Nobody else sees it. The item is not recommended again, and a tribe's feedback also covers its posts and meetups. The item's tags become more or less likely in later recommendations. <p>It needs consent to "recommendations". The latest 500 entries are kept for `recommendation_feedback_ttl`, or until the caller withdraws consent. */
+    /** Discovery.SetFeedback records whether the caller is interested in a tribe, post, meetup or person. Nobody else sees it. The item is not recommended again, and a tribe's feedback also covers its posts and meetups. The item's tags become more or less likely in later recommendations. <p>It needs consent to "recommendations". The latest 500 entries are kept for `recommendation_feedback_ttl`, or until the caller withdraws consent. <p>Each of the latest 30 entries adds a point to the item's tags, or subtracts one. A tag with a positive score leads to suggestions with the reason FEEDBACK. A tag at -3 or less leads to none, unless it is one of the caller's interests. An entry about a person is deleted with that person's account. */
     public static Method<SetRecommendationFeedbackRequest, SetRecommendationFeedbackResponse> setFeedback() {
       return new Method<>("Discovery.SetFeedback", SetRecommendationFeedbackRequest.getDefaultInstance(), SetRecommendationFeedbackResponse.getDefaultInstance(), 0, 0, 1);
     }
@@ -1215,13 +1215,13 @@ public final class Api {
   public static final class Feed {
     private Feed() {}
 
-    /** Feed.List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller has muted or hidden. New posts do not shift later pages. */
+    /** Feed.List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller has muted or hidden. New posts do not shift later pages. <p>A feed covers up to 1,000 tribes and pages. A request skips about 40,000 consecutive hidden posts, and then returns an empty page, whose cursor can reveal a hidden post's time. Posts written while the server's clock was ahead can be skipped or repeated. */
     public static Method<ListFeedRequest, ListFeedResponse> list() {
       return new Method<>("Feed.List", ListFeedRequest.getDefaultInstance(), ListFeedResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
   }
 
-  /** Pages lets users follow each other. A page is a conversation in which one user posts for their followers. It is created when its owner first opens it or another user follows them. Followers are members of the page: it appears in their chat list, and supports the same message operations as a channel. They cannot see each other in the conversation. <p>The FOLLOW action in Privacy controls who can follow a user. If a follow request is ignored or declined, or its sender is blocked, it continues to look pending to the sender. */
+  /** Pages lets users follow each other. A page is a conversation in which one user posts for their followers. It is created when its owner first opens it or another user follows them. Followers are members of the page: it appears in their chat list, and supports the same message operations as a channel. They cannot see each other in the conversation. <p>The FOLLOW action in Privacy controls who can follow a user. If a follow request is ignored or declined, or its sender is blocked, it continues to look pending to the sender. A block ends following in both directions, which looks like any other removal. */
   public static final class Pages {
     private Pages() {}
 
@@ -1280,7 +1280,7 @@ public final class Api {
   public static final class Posts {
     private Posts() {}
 
-    /** Posts.List returns the posts in a tribe or on a page that the caller can read, newest first. */
+    /** Posts.List returns the posts in a tribe or on a page that the caller can read, newest first. With a hashtag, a page covers a fixed range of 4,096 to 8,192 events, so a rare hashtag gives empty pages. */
     public static Method<ListPostsRequest, ListPostsResponse> list() {
       return new Method<>("Posts.List", ListPostsRequest.getDefaultInstance(), ListPostsResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -1305,7 +1305,7 @@ public final class Api {
       return new Method<>("Posts.Change", ChangePostRequest.getDefaultInstance(), ChangePostResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Posts.View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per post. <p>Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is counted if the caller has turned off read receipts, globally or for this conversation, or has blocked the user who added them. */
+    /** Posts.View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per post. The server trusts the client, which can claim a view of any post that it can read. <p>Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is counted if the caller has turned off read receipts, globally or for this conversation, or has blocked the user who added them. */
     public static Method<ViewPostsRequest, ViewPostsResponse> view() {
       return new Method<>("Posts.View", ViewPostsRequest.getDefaultInstance(), ViewPostsResponse.getDefaultInstance(), 0, 0, 1);
     }
@@ -1470,7 +1470,7 @@ public final class Api {
   public static final class Accounts {
     private Accounts() {}
 
-    /** Accounts.Export requests an export of the caller's data and notifies all their devices. The download becomes available after `export_delay` and stays available for `export_window`. If an export is already pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the previous one fails with `export_requested_recently`. */
+    /** Accounts.Export requests an export of the caller's data and notifies all their devices. The download becomes available after `export_delay` and stays available for `export_window`. If an export is already pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the previous one fails with `export_requested_recently`. <p>The export is not a consistent snapshot. It omits other users' files in channels and pages, and has a note in place of a missing or inaccessible file. The connection closes early if the export is canceled, file storage is down, or a message is revoked while its file is being written. The download must then start over. <p>GET /v1/export fails with `export_not_found` if the export was never requested, was canceled or has expired, with `export_not_ready` before its period, and with `export_download_denied` for a server key. It fails with `export_download_in_progress` during another download by the user, and with `too_many_export_downloads` if the server is busy; retry after the Retry-After delay. <p>When all download slots are in use, a user who has not downloaded in the past hour replaces a download that is slower than 256 KiB per second. */
     public static Method<ExportRequest, ExportResponse> export() {
       return new Method<>("Accounts.Export", ExportRequest.getDefaultInstance(), ExportResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
@@ -1511,7 +1511,7 @@ public final class Api {
     }
   }
 
-  /** Ages enforces a minimum age in tenants that enable `ask_age`. A user enters their birth date once, and the server stores only their age band. With `nearby` but without `ask_age`, only users who turn on Nearby are asked, and there is no minimum age. <p>When Devices.Requirements returns DECLARE_AGE, ask for the birth date without revealing the minimum age, and send it with Declare. If the response has `refused_until`, tell the user that they are too young, and do not let them change the date. An app that issues its own tokens can skip this screen by including the OpenID claim `birthdate`. <p>Staff correct a false or mistyped age by deciding a report or a support request with CORRECT_AGE or ERASE_UNDERAGE. Reports alone never restrict an account. */
+  /** Ages enforces a minimum age in tenants that enable `ask_age`. A user enters their birth date once, and the server stores only their age band. With `nearby` but without `ask_age`, only users who turn on Nearby are asked, and there is no minimum age. <p>When Devices.Requirements returns DECLARE_AGE, ask for the birth date without revealing the minimum age, and send it with Declare. If the response has `refused_until`, tell the user that they are too young, and do not let them change the date. An app that issues its own tokens can skip this screen by including the OpenID claim `birthdate`. <p>Staff correct a false or mistyped age by deciding a report or a support request with CORRECT_AGE or ERASE_UNDERAGE. Reports alone never restrict an account. <p>The bands are under 14, 14 to 15, 16 to 17, and adult. A band ends on the first day of the month after the birthday, so a minor is protected for up to a month longer. A minimum age within a band cannot be checked later. An underage lockout also applies to other users with the same `device` claim, if it has at least 16 characters. */
   public static final class Ages {
     private Ages() {}
 
@@ -1570,7 +1570,7 @@ public final class Api {
   public static final class Devices {
     private Devices() {}
 
-    /** Devices.List returns the devices on which the caller is signed in. */
+    /** Devices.List returns the devices on which the caller is signed in. <p>After `device_ttl`, a device's `added_at`, `signed_in`, `city` and network are deleted, even if it is still in use. <p>An app can report its `network_type` and `carrier` in the `installation` of a sign-in, and in the connect `data`. Credentials.Log has the values at sign-in, and this list the latest. They are not verified, and are dropped if `record_network_type` or `record_carrier` is off. The web client reports no carrier, and a network type only if the browser provides it, as Chrome on Android does. */
     public static Method<ListDevicesRequest, ListDevicesResponse> list() {
       return new Method<>("Devices.List", ListDevicesRequest.getDefaultInstance(), ListDevicesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
@@ -1586,11 +1586,11 @@ public final class Api {
     }
   }
 
-  /** Diagnostics collects crash and usage counts from the apps of users who opt in. A report has no free text and no identifiers, and the server stores only daily totals per tenant. */
+  /** Diagnostics collects crash and usage counts from the apps of users who opt in. A report has no free text and no identifiers, and the server stores only daily totals per tenant. Even a rotating pseudonym would link a user's actions. */
   public static final class Diagnostics {
     private Diagnostics() {}
 
-    /** Diagnostics.Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with `diagnostics_consent_required` without the "diagnostics" consent. <p>HTTP only. */
+    /** Diagnostics.Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with `diagnostics_consent_required` without the "diagnostics" consent. <p>A user can send each node one report per minute, in bursts of up to 20. A tenant's day holds 1,000 combinations of platform, version, metric and screen, and counts further ones without their version. <p>Each node adds its sums to the totals once a minute, so a crash can lose that minute. Totals are kept for `diagnostics_ttl`. The server does not store who sent a report, so totals are not in a data export, and remain after a withdrawal of consent. If only a few users opt in, the operator may still guess who caused a count. <p>HTTP only. */
     public static Method<ReportDiagnosticsRequest, ReportDiagnosticsResponse> report() {
       return new Method<>("Diagnostics.Report", ReportDiagnosticsRequest.getDefaultInstance(), ReportDiagnosticsResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
@@ -1610,7 +1610,7 @@ public final class Api {
       return new Method<>("Guardians.Show", ShowGuardianCodeRequest.getDefaultInstance(), ShowGuardianCodeResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Guardians.Accept makes the caller the guardian of the minor who created the code, replacing any previous guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors. */
+    /** Guardians.Accept makes the caller the guardian of the minor who created the code, replacing any previous guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors. <p>Two users share a device if their tokens have the same `device` claim. Replacing a guardian needs a new code from the minor. A user whom the minor has blocked can redeem a code only if the minor has no guardian. Otherwise the code appears invalid, which can reveal the block if it works for another user. */
     public static Method<AcceptGuardianRequest, AcceptGuardianResponse> accept() {
       return new Method<>("Guardians.Accept", AcceptGuardianRequest.getDefaultInstance(), AcceptGuardianResponse.getDefaultInstance(), 0, 1, 0);
     }
@@ -1640,7 +1640,7 @@ public final class Api {
       return new Method<>("SignIn.Methods", SignInMethodsRequest.getDefaultInstance(), SignInMethodsResponse.getDefaultInstance(), Method.HTTPOnly | Method.Open | Method.Query, 0, 0);
     }
 
-    /** SignIn.SendCode sends a 6-digit verification code to an email address or phone number. The code is valid for 5 minutes. The response does not reveal whether the recipient has an account. Clients must handle `proof_of_work` in the response, and the errors `code_resend_too_soon` and `sign_in_rate_limited`. <p>HTTP only. Requires no token. */
+    /** SignIn.SendCode sends a 6-digit verification code to an email address or phone number. The code is valid for 5 minutes. The response does not reveal whether the recipient has an account. Clients must handle `proof_of_work` in the response, and the errors `code_resend_too_soon` and `sign_in_rate_limited`. <p>The server normalizes `to`. A phone number becomes E.164, so "+44 (0)20 7946-0123" is "+442079460123", and is rejected if it has no plus sign, has letters, or has an impossible length. An email address becomes lowercase with an ASCII domain (UTS 46), so "Ann&#64;Bücher.example" is "ann&#64;xn--bcher-kva.example". It is rejected if it has quotes, "%", "!" or non-ASCII characters before the "&#64;". Numbers and codes can use the digits of any script. <p>After `codes_per_day` codes for one recipient, new devices share one 16-digit code (`long_code`), so that strangers cannot use up the owner's codes. Signing in with it is unusual. Another is sent only after it is used, or after 6 hours. After six in a day, the limit is one per hour. ann+1&#64;example.org and ann+2&#64;example.org have separate limits, because a shared one would let strangers lock the owner out. Only `codes_per_address` and `mail_codes_per_day` limit what one mailbox receives. <p>If the response has `existing_accounts_only`, ask new users to try again later. To hide who has an account, such a response always takes 6 seconds, and does not report a failed delivery. <p>To solve a proof of work, parse it as JSON and pass it to an ALTCHA library, with the algorithm PBKDF2/SHA-256. Without a library, increment `counter` from 0 until PBKDF2 derives a key that starts with `keyPrefix`. Its password is `nonce` followed by the counter as a big-endian uint32. Derive `keyLength` bytes, using `salt` and `cost` iterations. Binary values are hex-encoded. The solution is the object {"counter": …, "derivedKey": …}. <p>With several regions, SendCode and Finish can fail with `wrong_region` (continue at the parameter `url`; `region` is its title), `region_unavailable` (the same, but that server is not responding, and no other accepts the user) or `no_region`. SendCode returns these whether or not the recipient has an account. Set `existing_account` for a user who has an account here, also when a signed-in user verifies an email address or their current number. An email address then always gets a code. A number of another region gets one only if it has an account, as with `existing_accounts_only`. Finish still refuses to create an account. <p>A failed delivery counts toward the budgets if it reached the provider, which may have sent the code anyway. After a provider's outage, a recipient who needs the reserve may have to wait an hour. <p>HTTP only. Requires no token. */
     public static Method<SendCodeRequest, SendCodeResponse> sendCode() {
       return new Method<>("SignIn.SendCode", SendCodeRequest.getDefaultInstance(), SendCodeResponse.getDefaultInstance(), Method.HTTPOnly | Method.Open, 0, 0);
     }
@@ -1665,7 +1665,7 @@ public final class Api {
       return new Method<>("SignIn.Finish", FinishSignInRequest.getDefaultInstance(), FinishSignInResponse.getDefaultInstance(), Method.HTTPOnly | Method.Open, 6, 0);
     }
 
-    /** SignIn.Reset starts a reset of the second password, for a user who has lost both that password and their recovery email. It requires the ticket from SecondFactor. All the account's devices are notified, and can cancel the reset within `second_password_reset` (7 days by default). <p>HTTP only. Requires no token. */
+    /** SignIn.Reset starts a reset of the second password, for a user who has lost both that password and their recovery email. It requires the ticket from SecondFactor. All the account's devices are notified, and can cancel the reset within `second_password_reset` (7 days by default). <p>A phone number alone is not enough for a reset from a new device. The account then stays locked, and at the end of the wait the number is released for use in a new account. <p>HTTP only. Requires no token. */
     public static Method<ResetSignInRequest, ResetSignInResponse> reset() {
       return new Method<>("SignIn.Reset", ResetSignInRequest.getDefaultInstance(), ResetSignInResponse.getDefaultInstance(), Method.HTTPOnly | Method.Open, 0, 0);
     }
@@ -1676,7 +1676,7 @@ public final class Api {
     }
   }
 
-  /** Staff manages the users who review cases for the whole tenant. The audit log records every change of roles. See the staff guide. */
+  /** Staff manages the users who review cases for the whole tenant. The audit log records every change of roles. See the moderation guide. */
   public static final class Staff {
     private Staff() {}
 
@@ -1710,12 +1710,12 @@ public final class Api {
       return new Method<>("Credentials.List", ListCredentialsRequest.getDefaultInstance(), ListCredentialsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
 
-    /** Credentials.Confirm re-authenticates the caller, which allows sensitive changes from this device for 10 minutes. It requires the second factor if two-step verification is on, and otherwise any credential. A device that is restricted after an unusual sign-in gets `device_not_trusted`. <p>HTTP only. */
+    /** Credentials.Confirm re-authenticates the caller, which allows sensitive changes from this device for 10 minutes. It requires the second factor if two-step verification is on, and otherwise any credential. A device that is restricted after an unusual sign-in gets `device_not_trusted`. <p>While the password is the recovery credential, a code cannot authorize credential changes. A code sent to the recovery email can only turn off two-step verification. <p>HTTP only. */
     public static Method<ConfirmIdentityRequest, ConfirmIdentityResponse> confirm() {
       return new Method<>("Credentials.Confirm", ConfirmIdentityRequest.getDefaultInstance(), ConfirmIdentityResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
     }
 
-    /** Credentials.Add verifies a proof and adds its credential to the caller's account. It requires a recent sign-in or Confirm, and fails with `credential_in_use` if another account has the credential. A new email address or phone number replaces the old one. A replaced recovery credential can still recover the account for `account_reclaim_window`. <p>To change the phone number, first verify the old one by calling Confirm with `number`. If the old number is lost, set `number_lost`; the change then takes effect after `new_number_delay`, and the old number cannot undo it. <p>HTTP only. */
+    /** Credentials.Add verifies a proof and adds its credential to the caller's account. It requires a recent sign-in or Confirm, and fails with `credential_in_use` if another account has the credential. A new email address or phone number replaces the old one. A replaced recovery credential can still recover the account for `account_reclaim_window`. <p>To change the phone number, first verify the old one by calling Confirm with `number`. If the old number is lost, set `number_lost`; the change then takes effect after `new_number_delay`, and the old number cannot undo it. <p>A signed-in device can cancel that change with StopNewNumber. Verifying any code for the old number also cancels it, even with a stolen SIM card, and so does signing out the device that requested it. Removing a number is immediate, but adding the next one is then delayed in the same way. <p>HTTP only. */
     public static Method<AddCredentialRequest, AddCredentialResponse> add() {
       return new Method<>("Credentials.Add", AddCredentialRequest.getDefaultInstance(), AddCredentialResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
@@ -1755,7 +1755,7 @@ public final class Api {
       return new Method<>("Credentials.StopNewNumber", StopNewNumberRequest.getDefaultInstance(), StopNewNumberResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
 
-    /** Credentials.StopReclaim cancels a pending account recovery that the owner did not request, and signs out the other untrusted devices. It requires a proof of the recovery credential. With a server key, no proof is needed and no devices are signed out. <p>HTTP only. */
+    /** Credentials.StopReclaim cancels a pending account recovery that the owner did not request, and signs out the other untrusted devices. It requires a proof of the recovery credential. With a server key, no proof is needed and no devices are signed out. <p>A recovery is pending while the device that started it is untrusted, and completes even if that device is signed out. A removed recovery credential is restored at once, and replaces the current credential of its type. After a recovery completes or is canceled, untrusted devices must wait 10 minutes to start another. <p>HTTP only. */
     public static Method<StopReclaimRequest, StopReclaimResponse> stopReclaim() {
       return new Method<>("Credentials.StopReclaim", StopReclaimRequest.getDefaultInstance(), StopReclaimResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
     }
@@ -1765,7 +1765,7 @@ public final class Api {
       return new Method<>("Credentials.FindUser", FindUserByAddressRequest.getDefaultInstance(), FindUserByAddressResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
 
-    /** Credentials.Log returns a page of the caller's security log, newest first. */
+    /** Credentials.Log returns a page of the caller's security log, newest first. <p>The log has sign-ins, suspensions, the reports that the caller sent, and changes to their profile, privacy rules, consents and other account settings. An entry names the method, but not the new value or the reported user. Entries are kept for `security_log_ttl`, and included in the data export. With tokens from an app's backend, a sign-in is logged when a new device first connects and describes itself. */
     public static Method<SecurityLogRequest, SecurityLogResponse> log() {
       return new Method<>("Credentials.Log", SecurityLogRequest.getDefaultInstance(), SecurityLogResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
@@ -1840,7 +1840,7 @@ public final class Api {
   public static final class Live {
     private Live() {}
 
-    /** Live.Start posts a live location message and ends the caller's previous live location in the conversation. It works in direct conversations and in groups of up to 200 members. The caller must be allowed to send messages. <p>It fails with `live_location_consent_required` until the caller consents to the purpose "live_location" (Consents.Give). A user can share in 10 conversations at once (`too_many_live_locations`), and a conversation can have 20 live locations (`too_many_live_locations_in_chat`). */
+    /** Live.Start posts a live location message and ends the caller's previous live location in the conversation. It works in direct conversations and in groups of up to 200 members. The caller must be allowed to send messages. The message cannot be scheduled, edited or forwarded. <p>It fails with `live_location_consent_required` until the caller consents to the purpose "live_location" (Consents.Give). A user can share in 10 conversations at once (`too_many_live_locations`), and a conversation can have 20 live locations (`too_many_live_locations_in_chat`). */
     public static Method<StartLiveRequest, StartLiveResponse> start() {
       return new Method<>("Live.Start", StartLiveRequest.getDefaultInstance(), StartLiveResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -1920,7 +1920,7 @@ public final class Api {
       return new Method<>("Nearby.Recheck", RecheckNearbyRequest.getDefaultInstance(), RecheckNearbyResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Nearby.SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn. */
+    /** Nearby.SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn. <p>If the policy key `gender_and_interests` is false, the server rejects genders and interests. Privacy.Get then omits SEE_GENDER, and Consents.List omits `interests`, so that apps can hide these fields. */
     public static Method<SetNearbyFiltersRequest, SetNearbyFiltersResponse> setFilters() {
       return new Method<>("Nearby.SetFilters", SetNearbyFiltersRequest.getDefaultInstance(), SetNearbyFiltersResponse.getDefaultInstance(), 0, 0, 0);
     }
@@ -2005,7 +2005,7 @@ public final class Api {
   public static final class Catchup {
     private Catchup() {}
 
-    /** Catchup.Missed returns the most important messages in a range of one conversation. The range defaults to the caller's unread messages. The caller must be able to read the conversation. */
+    /** Catchup.Missed returns the most important messages in a range of one conversation. The range defaults to the caller's unread messages. The caller must be able to read the conversation. It also reports how much each member wrote. <p>A question counts as unanswered unless the answer was sent as a reply. Topics and times are detected only in English, Russian and Chinese. Mentions in comments appear only in Notices.List. */
     public static Method<MissedRequest, MissedResponse> missed() {
       return new Method<>("Catchup.Missed", MissedRequest.getDefaultInstance(), MissedResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -2050,7 +2050,7 @@ public final class Api {
       return new Method<>("Files.Shared", SharedFilesRequest.getDefaultInstance(), SharedFilesResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Files.Open opens a view-once image, after which the calling device can download it for one minute. Each recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. */
+    /** Files.Open opens a view-once image, after which the calling device can download it for one minute. Each recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. On a slow connection, download `size=medium` to finish in time. */
     public static Method<OpenOnceRequest, OpenOnceResponse> open() {
       return new Method<>("Files.Open", OpenOnceRequest.getDefaultInstance(), OpenOnceResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -2065,7 +2065,7 @@ public final class Api {
   public static final class EncryptedFiles {
     private EncryptedFiles() {}
 
-    /** EncryptedFiles.Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/&lt;id&gt;. Any signed-in user who knows the ID can then download it from /v1/encrypted-files/&lt;id&gt;. <p>It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's daily upload budget. <p>HTTP only. */
+    /** EncryptedFiles.Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/&lt;id&gt;. Any signed-in user who knows the ID can then download it from /v1/encrypted-files/&lt;id&gt;. <p>It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's daily upload budget. <p>Upload with tus HEAD and PATCH requests; in tus-js-client, set `uploadUrl`. Send the ID to the recipients only after the upload is complete, because the file can change until then. Downloads support range requests. <p>A file is deleted at the first midnight (UTC) after `encrypted_file_ttl` or `file_ttl`, whichever is shorter. An unfinished upload is deleted within an hour after `upload_ttl`. `max_uploads` does not apply. Encrypted files are not scanned or deduplicated. <p>HTTP only. */
     public static Method<BeginEncryptedFileRequest, BeginEncryptedFileResponse> begin() {
       return new Method<>("EncryptedFiles.Begin", BeginEncryptedFileRequest.getDefaultInstance(), BeginEncryptedFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
@@ -2155,12 +2155,12 @@ public final class Api {
   public static final class Previews {
     private Previews() {}
 
-    /** Previews.Fetch returns the title, description and image of a web page. The image is stored as one of the caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each limited to 5 seconds, 2 MiB and 3 redirects. <p>It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with `too_many_link_previews` beyond 30 calls per minute, or 3 at once. <p>HTTP only. */
+    /** Previews.Fetch returns the title, description and image of a web page. The image is stored as one of the caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each limited to 5 seconds and 10 redirects. Only the first 2 MiB of a page are read. An image must be a JPEG, PNG, GIF or WebP of up to 8 MiB, and is reduced to 1,280 pixels. <p>It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with `too_many_link_previews` beyond 30 calls per minute, or 3 at once. A node runs 32 fetches at once. <p>The server reads Open Graph tags, and falls back to Twitter Cards and the HTML title and description. A link to an image shows that image. On a page without an Open Graph or Twitter title, a refresh within 10 seconds counts as a redirect. The server runs no scripts, sends no user data, and keeps cookies only during one fetch. Its User-Agent contains "Kithbot". <p>HTTP only. */
     public static Method<FetchPreviewRequest, FetchPreviewResponse> fetch() {
       return new Method<>("Previews.Fetch", FetchPreviewRequest.getDefaultInstance(), FetchPreviewResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
 
-    /** Previews.Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but does not change `edited_at`. Use it when a message is sent before Fetch returns. <p>A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a minute after the message was sent or edited. */
+    /** Previews.Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but does not change `edited_at`. Use it when a message is sent before Fetch returns. <p>A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a minute after the message was sent or edited. Messages.Edit replaces the whole content, so include the preview there to keep it. */
     public static Method<SetPreviewRequest, SetPreviewResponse> set() {
       return new Method<>("Previews.Set", SetPreviewRequest.getDefaultInstance(), SetPreviewResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -2195,7 +2195,7 @@ public final class Api {
       return new Method<>("Push.Unregister", UnregisterPushRequest.getDefaultInstance(), UnregisterPushResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
 
-    /** Push.SetSettings replaces the caller's notification settings, which apply to all of the caller's devices. To mute a single conversation, use Dialogs.SetMuted. */
+    /** Push.SetSettings replaces the caller's notification settings, which apply to all of the caller's devices. To mute a single conversation, use Dialogs.SetMuted. Restricting `preview` retracts the notifications that reveal too much, except that browsers keep those for messages that the user has read. */
     public static Method<SetPushSettingsRequest, SetPushSettingsResponse> setSettings() {
       return new Method<>("Push.SetSettings", SetPushSettingsRequest.getDefaultInstance(), SetPushSettingsResponse.getDefaultInstance(), 0, 1, 0);
     }
@@ -2205,7 +2205,7 @@ public final class Api {
       return new Method<>("Push.SetForeground", SetForegroundRequest.getDefaultInstance(), SetForegroundResponse.getDefaultInstance(), 0, 0, 0);
     }
 
-    /** Push.SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default, large conversations push only mentions. The caller must be a member. */
+    /** Push.SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default, large conversations push only mentions. The caller must be a member. <p>When a conversation becomes large, or the caller turns this off, its notifications are retracted, except for mentions. They could otherwise outlive their messages. */
     public static Method<SetNotifyAllRequest, SetNotifyAllResponse> setNotifyAll() {
       return new Method<>("Push.SetNotifyAll", SetNotifyAllRequest.getDefaultInstance(), SetNotifyAllResponse.getDefaultInstance(), 0, 1, 2);
     }
@@ -2240,7 +2240,7 @@ public final class Api {
   public static final class Reminders {
     private Reminders() {}
 
-    /** Reminders.Set creates or reschedules a reminder for a message that the caller can read. When it is due, the caller's devices receive one ReminderDue event and a push notification. It fails with `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be deleted first. */
+    /** Reminders.Set creates or reschedules a reminder for a message that the caller can read. When it is due, the caller's devices receive one ReminderDue event and a push notification. It fails with `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be deleted first. For a comment, pass the ID of its thread. <p>The push names the chat but omits the text, so an edit never has to retract it. It overrides muting, but is not sent during quiet hours, for a hidden chat, or for a chat that the user has left. */
     public static Method<SetReminderRequest, SetReminderResponse> set() {
       return new Method<>("Reminders.Set", SetReminderRequest.getDefaultInstance(), SetReminderResponse.getDefaultInstance(), 0, 1, 2);
     }
@@ -2260,17 +2260,17 @@ public final class Api {
   public static final class Search {
     private Search() {}
 
-    /** Search.Messages searches the messages, posts and comments in all of the caller's chats, newest first. Matching comments are listed directly before their post. It fails with `search_query_required` if the filter has no words, author or kind. <p>Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each tribe or page are searched. Use Within to search the rest. */
+    /** Search.Messages searches the messages, posts and comments in all of the caller's chats, newest first. Matching comments are listed directly before their post. It fails with `search_query_required` if the filter has no words, author or kind. <p>Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each tribe or page are searched. Use Within to search the rest. <p>A call covers at most 600 threads in total, or fewer if they are long. It does not cover tribes that the caller has not joined, or the items and captions in a tribe's albums. Words that an edit adds are found once the edit is indexed. If the caller has had more than 1,000 chats, they are searched in batches of 1,000, and results are sorted only within each batch. */
     public static Method<SearchMessagesRequest, SearchMessagesResponse> messages() {
       return new Method<>("Search.Messages", SearchMessagesRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Search.Within searches a single conversation that the caller can read. For a tribe or page, it covers both posts and comments. Results are ordered as in Messages. */
+    /** Search.Within searches a single conversation that the caller can read. For a tribe or page, it covers both posts and comments. Results are ordered as in Messages. A page covers about 800 threads, and a dozen such pages in a row can exhaust the caller's rate limit for a few seconds. */
     public static Method<SearchWithinRequest, SearchMessagesResponse> within() {
       return new Method<>("Search.Within", SearchWithinRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Search.Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any other user is found only by exact username, or with MemberDirectory.Search. */
+    /** Search.Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any other user is found only by exact username, or with MemberDirectory.Search. Username lookups share `name_lookups_per_minute` with Profiles.Find and Profiles.ClaimName, in bursts of up to three times that number. Any single word in Latin script counts as a lookup. At the limit, the web client leaves strangers out of the results. */
     public static Method<SearchNamesRequest, SearchNamesResponse> names() {
       return new Method<>("Search.Names", SearchNamesRequest.getDefaultInstance(), SearchNamesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
@@ -2360,7 +2360,7 @@ public final class Api {
       return new Method<>("Timers.AutoDelete", AutoDeleteRequest.getDefaultInstance(), AutoDeleteResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Timers.Schedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND right both now and at that time. If sending fails, the message stays in the caller's list, marked as `refused`, and the caller gets a service message. Comments and view-once images cannot be scheduled. <p>It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`. */
+    /** Timers.Schedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND right both now and at that time. If sending fails, the message stays in the caller's list, marked as `refused`, and the caller gets a service message. Comments and view-once images cannot be scheduled. <p>It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`. <p>A message must be due at least 12 hours before its files expire. Slow mode postpones it until the wait ends. The service message about a failure names neither the chat nor the reason. */
     public static Method<ScheduleRequest, ScheduleResponse> schedule() {
       return new Method<>("Timers.Schedule", ScheduleRequest.getDefaultInstance(), ScheduleResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -2391,11 +2391,11 @@ public final class Api {
     }
   }
 
-  /** Audit reads the tamper-evident log of what staff and operators did. See the staff guide. */
+  /** Audit reads the tamper-evident log of what staff and operators did. See the moderation guide. */
   public static final class Audit {
     private Audit() {}
 
-    /** Audit.List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries about the caller. With a filter, a page can be empty and still have a cursor. */
+    /** Audit.List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries about the caller. With a filter, a page can be empty and still have a cursor. <p>The actions are: <p>  - "case.*": staff open, read, answer, move or decide a case, as in "case.decide.dismiss".   - "sanction.lift", "account.restore": staff lift a sanction, or restore access to an account.   - "service_message.*": a service message is counted, sent or canceled.   - "staff.set", "staff.remove", "key.create", "key.revoke": a user's roles or a server key change.   - "invitation.create", "invitation.revoke": an operator changes a one-time invitation.   - "bot.create", "bot.token", "bot.payments", "bot.delete": an operator changes a bot.   - "user.token": an operator runs `kith token`, or a command with `--as`.   - Other "user.*", "conversation.*", "activity.watch": an operator exports, erases or marks a user, or views     or changes data in the console or with `kith user`.   - "files.remove", "messages.read": an operator removes files, or runs `kith tail --all --content`.   - "user.suspend", "user.reinstate", "user.mark", "user.correct_age", "bot.delete", "conversation.delete",     "sticker_pack.remove", "place.remove": a server key takes this action as the tenant.   - "log.restore": the log is first used after a restore. */
     public static Method<ListAuditRequest, ListAuditResponse> list() {
       return new Method<>("Audit.List", ListAuditRequest.getDefaultInstance(), ListAuditResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
@@ -2411,21 +2411,21 @@ public final class Api {
     }
   }
 
-  /** ServiceMessages sends the operator's announcements. Each recipient gets them in a read-only conversation of type SERVICE, which no other method can create or write to. See the service messages guide. <p>Send and Cancel require the ADMIN staff role or a server key. Get, List and dry runs are also open to the PRIVACY role. */
+  /** ServiceMessages sends the operator's announcements. Each recipient gets them in a read-only conversation of type SERVICE, which no other method can create or write to. See the moderation guide. Show a verified mark only for that type, never for the name, which any group can use. No one can join, leave or block such a conversation. <p>Send and Cancel require the ADMIN staff role or a server key. Get, List and dry runs are also open to the PRIVACY role. */
   public static final class ServiceMessages {
     private ServiceMessages() {}
 
-    /** ServiceMessages.Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices need a second approver, so they are sent with Cases.Decide instead. */
+    /** ServiceMessages.Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices need a second approver, so they are sent with Cases.Decide instead. <p>A tenant can run 20 deliveries at once. Each reaches up to 500 users per second, or fewer with a long text, and pauses while earlier batches are pending. The webhook receives `message.sent` for each recipient, but is not asked to check the message. The record of a delivery is kept for `security_log_ttl`. For a list, it keeps neither the text nor the user IDs, although an incident's case keeps its list. */
     public static Method<SendServiceMessageRequest, SendServiceMessageResponse> send() {
       return new Method<>("ServiceMessages.Send", SendServiceMessageRequest.getDefaultInstance(), SendServiceMessageResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** ServiceMessages.Get returns a service message or a dry run, with its progress. */
+    /** ServiceMessages.Get returns a service message or a dry run, with its progress. <p>An email counts in `emails_sent` once the SMTP server accepts it; later bounces are not processed. It counts in `emails_failed` if the mailbox is rejected for good, the address is gone or unreadable, or SMTP is not configured. Any other failure, including a refusal to relay, is retried for `task_retry_window` and then kept as a dead letter. A crash can repeat an email, with the same Message-ID. */
     public static Method<GetServiceMessageRequest, GetServiceMessageResponse> get() {
       return new Method<>("ServiceMessages.Get", GetServiceMessageRequest.getDefaultInstance(), GetServiceMessageResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** ServiceMessages.List returns service messages, newest first. It omits dry runs, so a page can be short. */
+    /** ServiceMessages.List returns service messages, newest first. It omits dry runs, so a page can be short. It also omits the notices that the server sends to single users by itself. */
     public static Method<ListServiceMessagesRequest, ListServiceMessagesResponse> list() {
       return new Method<>("ServiceMessages.List", ListServiceMessagesRequest.getDefaultInstance(), ListServiceMessagesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
@@ -2445,13 +2445,13 @@ public final class Api {
       return new Method<>("ServiceMessages.SetSettings", SetServiceSettingsRequest.getDefaultInstance(), SetServiceSettingsResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
 
-    /** ServiceMessages.SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat, it is available to suspended users. */
+    /** ServiceMessages.SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat, it is available to suspended users. It returns up to 20. */
     public static Method<SecurityNoticesRequest, SecurityNoticesResponse> securityNotices() {
       return new Method<>("ServiceMessages.SecurityNotices", SecurityNoticesRequest.getDefaultInstance(), SecurityNoticesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
   }
 
-  /** DataRights carries out the decisions on users' privacy requests. To make a request, call Cases.Open with the kind RIGHTS. See the guide to rights requests. */
+  /** DataRights carries out the decisions on users' privacy requests. To make a request, call Cases.Open with the kind RIGHTS. See the moderation guide. */
   public static final class DataRights {
     private DataRights() {}
 
@@ -2526,21 +2526,21 @@ public final class Api {
     }
   }
 
-  /** Reports lets users report abuse. All reports about one item form a case, which a tribe's moderators or the tenant's staff decide with the Cases service. See the reports guide. */
+  /** Reports lets users report abuse. All reports about one item form a case, which a tribe's moderators or the tenant's staff decide with the Cases service. See the moderation guide. */
   public static final class Reports {
     private Reports() {}
 
-    /** Reports.Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not told who sent the report. <p>A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). */
+    /** Reports.Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not told who sent the report. <p>A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). A repeated report uses this quota too. Each edit of a message is a new item. A closed case is never reopened: a later report of the same message for the same reason gets its outcome, and any other opens a new case. <p>A report about a conversation, or about a channel's unsigned post, is filed against its owner. A report about a public group or channel includes its last five messages; for a private one, set `include_earlier`. An item that the caller cannot see gets the same error as one that does not exist. */
     public static Method<SendReportRequest, SendReportResponse> send() {
       return new Method<>("Reports.Send", SendReportRequest.getDefaultInstance(), SendReportResponse.getDefaultInstance(), 0, 2, 1);
     }
   }
 
-  /** Sanctions shows users the measures that moderators have taken against them, and lets them appeal. Moderators impose a sanction with Cases.Decide. See the sanctions guide. */
+  /** Sanctions shows users the measures that moderators have taken against them, and lets them appeal. Moderators impose a sanction with Cases.Decide. See the moderation guide. */
   public static final class Sanctions {
     private Sanctions() {}
 
-    /** Sanctions.List returns the caller's sanctions: active ones first, then newest first. It never identifies a reporter or a reviewer. */
+    /** Sanctions.List returns the caller's sanctions: active ones first, then newest first. It never identifies a reporter or a reviewer. <p>It works over HTTP during a suspension. Refetch it after SanctionImposed, SanctionLifted, AccountLimitChanged and CaseUpdated. To learn whether a limited user can write in a chat, call Typing.Type with IDLE, which fails with `account_limited` in the same chats as a message. <p>The statement of a tribe's moderator is omitted if the caller has blocked that moderator, or is a minor whom the moderator cannot message. Up to 25 ended sanctions from staff and 25 from tribes are kept. */
     public static Method<ListSanctionsRequest, ListSanctionsResponse> list() {
       return new Method<>("Sanctions.List", ListSanctionsRequest.getDefaultInstance(), ListSanctionsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
@@ -2685,12 +2685,12 @@ public final class Api {
       return new Method<>("Users.Token", UserTokenRequest.getDefaultInstance(), UserTokenResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
     }
 
-    /** Users.SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike Credentials.SetPassword, it does not check the password's strength. <p>HTTP only. Requires a server key. */
+    /** Users.SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike Credentials.SetPassword, it does not check the password's strength. It needs the same tenants as Token. Hashing is slow, and more than 20 concurrent calls can get status 429, so use Create for large imports. <p>HTTP only. Requires a server key. */
     public static Method<SetUserPasswordRequest, SetUserPasswordResponse> setPassword() {
       return new Method<>("Users.SetPassword", SetUserPasswordRequest.getDefaultInstance(), SetUserPasswordResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
     }
 
-    /** Users.SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total 2 KiB. Other users cannot read them. <p>HTTP only. Requires a server key. */
+    /** Users.SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total 2 KiB. Get returns them, and other users cannot read them. They are exported and erased with the account. <p>HTTP only. Requires a server key. */
     public static Method<SetUserMetadataRequest, SetUserMetadataResponse> setMetadata() {
       return new Method<>("Users.SetMetadata", SetUserMetadataRequest.getDefaultInstance(), SetUserMetadataResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
     }
@@ -2725,7 +2725,7 @@ public final class Api {
       return new Method<>("Contacts.List", ListContactsRequest.getDefaultInstance(), ListContactsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Contacts.Import uploads entries from a phone's address book, and adds the matching users to the caller's contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose "contacts" (see Consents.Give). <p>Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second. A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of each number. <p>Importing a number again updates its name. Send about 200 contacts per request to stay under the 64 KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails with `too_many_contact_lookups`. */
+    /** Contacts.Import uploads entries from a phone's address book, and adds the matching users to the caller's contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose "contacts" (see Consents.Give). <p>Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second. A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of each number. <p>Importing a number again updates its name. Send about 200 contacts per request to stay under the 64 KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails with `too_many_contact_lookups`. <p>The notice about a contact who signs up takes up to `contact_appears_within` plus `contact_search_interval` (18 hours by default), which hides the time of the sign-up. A number adds a contact only once, so a friend who deletes their account and returns must be added with Save. */
     public static Method<ImportContactsRequest, ImportContactsResponse> import_() {
       return new Method<>("Contacts.Import", ImportContactsRequest.getDefaultInstance(), ImportContactsResponse.getDefaultInstance(), 0, 1, 0);
     }
@@ -2735,7 +2735,7 @@ public final class Api {
       return new Method<>("Contacts.Forget", ForgetContactsRequest.getDefaultInstance(), ForgetContactsResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Contacts.ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite friends" screen. Each has a coarse count of the other users who imported the same number. A user who is hidden from the caller is listed like an unregistered number. */
+    /** Contacts.ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite friends" screen. Each has a coarse count of the other users who imported the same number. A user who is hidden from the caller is listed like an unregistered number. <p>Sort the entries by `min_contacts`. Counts go down when users delete their imported contacts or accounts. They have no random noise, so a person with several accounts can work out how many users have a number, but not which. */
     public static Method<ListInvitableRequest, ListInvitableResponse> listInvitable() {
       return new Method<>("Contacts.ListInvitable", ListInvitableRequest.getDefaultInstance(), ListInvitableResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
@@ -2845,7 +2845,7 @@ public final class Api {
       return new Method<>("Privacy.Explain", ExplainPrivacyRequest.getDefaultInstance(), ExplainPrivacyResponse.getDefaultInstance(), Method.Query, 0, 3);
     }
 
-    /** Privacy.Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay readable for both users, but if the blocked user edits a message, its content is hidden from the caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached `max_blocked`. */
+    /** Privacy.Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay readable for both users, but if the blocked user edits a message, its content is hidden from the caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached `max_blocked`. <p>The caller can still revoke their own messages and turn on content protection. The blocked user's edits and revocations still succeed, because an error would reveal the block. */
     public static Method<BlockRequest, BlockResponse> block() {
       return new Method<>("Privacy.Block", BlockRequest.getDefaultInstance(), BlockResponse.getDefaultInstance(), 0, 1, 0);
     }
