@@ -5,7 +5,6 @@ MAKEFLAGS += --no-print-directory
 .PHONY: $(shell sed -n 's/^\([a-z-]*\): .*/\1/p' Makefile)
 
 SCRIPTS := internal/tools/scripts
-MODULE := $(shell sed -n 's/^module //p' go.mod)
 
 # Build, lint and test use the same flags, so that they share Go's build cache. Debug information
 # accounts for a quarter of the build time, so it is omitted unless DEBUG=1.
@@ -40,8 +39,14 @@ build: ## build bin/kith and the load generator bin/kith-load; DEBUG=1 keeps deb
 server: ## build only bin/kith
 	@$(SCRIPTS)/build kith
 
+package: ## build an archive and a Debian package for this machine in bin/release; VERSION=1.0.0
+	@$(SCRIPTS)/release packages
+
 release: ## build archives, packages and images in bin/release; VERSION=1.0.0, ARCHS="amd64 arm64"
-	@$(SCRIPTS)/release
+	@$(SCRIPTS)/release all
+
+rename: ## set the address under which Kith is published: MODULE=github.com/ORG/kith
+	@$(SCRIPTS)/rename
 
 generate: ## regenerate code and the API reference from the .proto files
 	cd internal/tools && go run ./generate -root ../..

@@ -1,4 +1,4 @@
-# The Debian package. `make release` sets the variables. See https://nfpm.goreleaser.com.
+# The Debian package. `make package` sets the variables. See https://nfpm.goreleaser.com.
 name: kith
 arch: ${ARCH}
 version: ${VERSION}
@@ -19,6 +19,8 @@ contents:
   - {src: "${FILES}/deploy/kith.service", dst: /lib/systemd/system/kith.service, expand: true}
   - {src: "${FILES}/deploy/nginx.conf", dst: /usr/share/kith/deploy/nginx.conf, expand: true}
   - {src: "${FILES}/deploy/haproxy.cfg", dst: /usr/share/kith/deploy/haproxy.cfg, expand: true}
+  - {src: "${FILES}/deploy/alerts.yml", dst: /usr/share/kith/deploy/alerts.yml, expand: true}
+  - {src: "${FILES}/deploy/grafana.json", dst: /usr/share/kith/deploy/grafana.json, expand: true}
   - {src: "${FILES}/LICENSE", dst: /usr/share/doc/kith/copyright, expand: true}
   - {src: "${FILES}/THIRD_PARTY_LICENSES.txt", dst: /usr/share/doc/kith/THIRD_PARTY_LICENSES.txt, expand: true}
 scripts:
