@@ -82,7 +82,6 @@ require (
 	golang.org/x/time v0.16.0
 	google.golang.org/grpc v1.86.0
 	google.golang.org/protobuf v1.36.12
-	kith.example/sdk/go v0.0.0
 	maunium.net/go/mautrix v0.33.0
 )
 
@@ -175,5 +174,3 @@ require (
 	gopkg.in/ini.v1 v1.67.3 // indirect
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // indirect
 )
-
-replace kith.example/sdk/go => ./sdk/go

@@ -79,7 +79,7 @@ var imports = map[string]string{
 	e2eeClient: kernel + "gateway/client gateway/wire",
 	// The host reaches the disk, and gateways reach the host, only through interfaces.
 	"actors/host": kernel + "actors/tenancy",
-	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring sdk/go/transport",
+	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring",
 }
 
 // isTestHelper reports whether a package exists only for tests, such as entitytest.
@@ -223,8 +223,8 @@ func (c *checker) checkImports() {
 			c.say(i.Pos(), "only %s may import %s", e2eeClient, pkg)
 		case strings.HasPrefix(pkg, "maunium.net/") && !pureMautrix.MatchString(pkg):
 			c.say(i.Pos(), "%s may need libolm or SQLite", pkg)
-		case ours && (pkg == "sdk/go" || pkg == "sdk/go/api"):
-			c.say(i.Pos(), "%s would link a second set of API types; use gateway/client", pkg)
+		case ours && strings.HasPrefix(pkg, "sdk/go"):
+			c.say(i.Pos(), "%s is another module, with a second set of API types; use gateway/client", pkg)
 		case !ours || isTestHelper(dir) || upwardImports[dir] == pkg:
 		case isTestHelper(pkg):
 			c.say(i.Pos(), "only tests may import %s", pkg)
@@ -450,7 +450,7 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"the server has no load generator", "internal/cli/x.go", doc + `import "kith/loadtest"`, []string{"higher level"}},
 		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
 		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only internal/e2ee"}},
-		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith.example/sdk/go/api"`, []string{"second set"}},
+		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith/sdk/go/api"`, []string{"second set"}},
 		{"no libolm", "internal/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
 		{"tests may too", "actors/entity/x_test.go", doc + `import "kith/actors/host"; import "os"; func f() { go f() }`, nil},
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"kith.example/gateway/client/transport"
 	"kith.example/loadtest/result"
-	"kith.example/sdk/go/transport"
 )
 
 // sdkReturnGoal is the target for the CPU time of a return with MaxDialogs chats, relative to one without chats.

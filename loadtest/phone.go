@@ -12,8 +12,8 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
+	"kith.example/gateway/client/transport"
 	"kith.example/loadtest/exit"
-	"kith.example/sdk/go/transport"
 )
 
 // syncEvents is the number of missed events per chat that the Go SDK requests.

@@ -13,10 +13,10 @@ import (
 	"github.com/panjf2000/gnet/v2"
 
 	"kith.example/actors/pb"
+	"kith.example/gateway/client/transport"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/result"
 	"kith.example/loadtest/simclient"
-	"kith.example/sdk/go/transport"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/client/transport"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/simclient"
-	"kith.example/sdk/go/transport"
 )
 
 // typingTime is how long a user types a message.

@@ -102,7 +102,7 @@ func (f *PushFakes) writeFiles() error {
 		return err
 	}
 	account, err := json.Marshal(map[string]string{
-		"project_id": "load", "client_email": "load@kith.example", "token_uri": f.fcm.URL + "/token",
+		"project_id": "load", "client_email": "load@chat.example", "token_uri": f.fcm.URL + "/token",
 		"private_key": string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(fcmKey)})),
 	})
 	if err != nil {

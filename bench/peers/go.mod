@@ -148,9 +148,6 @@ require (
 	google.golang.org/grpc v1.86.0 // indirect
 	gopkg.in/ini.v1 v1.67.3 // indirect
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // indirect
-	kith.example/sdk/go v0.0.0 // indirect
 )
 
 replace kith.example => ../..
-
-replace kith.example/sdk/go => ../../sdk/go

@@ -19,8 +19,8 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/client/transport"
 	"kith.example/gateway/wire"
-	"kith.example/sdk/go/transport"
 )
 
 // A Config contains a client's connection settings and callbacks. The callbacks run on the connection's

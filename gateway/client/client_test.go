@@ -13,7 +13,7 @@ import (
 	"github.com/gorilla/websocket"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"kith.example/sdk/go/transport"
+	"kith.example/gateway/client/transport"
 )
 
 // An *Error guarantees that the call had no effect, so an unknown outcome must have another error type.

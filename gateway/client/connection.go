@@ -13,7 +13,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/sdk/go/transport"
+	"kith.example/gateway/client/transport"
 )
 
 const (

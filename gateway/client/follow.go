@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"kith.example/sdk/go/transport"
+	"kith.example/gateway/client/transport"
 )
 
 // A FollowConfig contains the settings and callbacks for Follow.

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith.example/sdk/go/transport"
+	"kith.example/gateway/client/transport"
 )
 
 // Post calls an HTTP API method with a JSON request and returns the JSON reply. address is the server's

@@ -16,7 +16,7 @@ const testHeaderBytes = 8 << 10
 // removed ("Name") or added ("+Name: value").
 func request(line string, changes ...string) string {
 	lines := []string{
-		"Host: kith.example", "Upgrade: websocket", "Connection: Upgrade",
+		"Host: chat.example", "Upgrade: websocket", "Connection: Upgrade",
 		"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==", "Sec-WebSocket-Version: 13",
 	}
 	for _, change := range changes {
@@ -51,7 +51,7 @@ func TestUpgrade(t *testing.T) {
 	if err != nil || n != len(req) {
 		t.Fatalf("ParseUpgrade = %d, %v, want %d bytes", n, err, len(req))
 	}
-	if u.Path != "/connection/websocket" || u.Query != "x=1" || u.Host != "kith.example" || u.Origin != "https://app.example" || u.Protocol != JSON {
+	if u.Path != "/connection/websocket" || u.Query != "x=1" || u.Host != "chat.example" || u.Origin != "https://app.example" || u.Protocol != JSON {
 		t.Errorf("the request is read as %+v", u)
 	}
 	const want = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
@@ -105,7 +105,7 @@ func TestUpgrade_Valid(t *testing.T) {
 		"a list of connection tokens": request(goodLine, "Connection: keep-alive, UPGRADE"),
 		"two connection lines":        request(goodLine, "Connection: keep-alive", "+Connection: upgrade"),
 		"an upgrade list":             request(goodLine, "Upgrade: h2c , WebSocket"),
-		"no space after a colon":      request(goodLine, "Host:kith.example"),
+		"no space after a colon":      request(goodLine, "Host:chat.example"),
 		"an unknown extension":        request(goodLine, "Sec-WebSocket-Extensions: x-webkit-deflate-frame"),
 		"an empty body":               request(goodLine, "Content-Length: 0"),
 	} {
@@ -126,7 +126,7 @@ func TestUpgrade_Invalid(t *testing.T) {
 		"HTTP/1.0":                 {request("GET / HTTP/1.0"), StatusHTTPVersion},
 		"no version":               {request("GET /"), StatusBadRequest},
 		"not HTTP":                 {request("GET / FTP/1.1"), StatusBadRequest},
-		"a target that is no path": {request("GET http://kith.example/ HTTP/1.1"), StatusBadRequest},
+		"a target that is no path": {request("GET http://chat.example/ HTTP/1.1"), StatusBadRequest},
 		"a target with UTF-8":      {request("GET /ö HTTP/1.1"), StatusBadRequest},
 		"a fragment":               {request("GET /#x HTTP/1.1"), StatusBadRequest},
 		"no host":                  {request(goodLine, "Host"), StatusBadRequest},

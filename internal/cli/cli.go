@@ -4,7 +4,9 @@ package cli
 import (
 	"fmt"
 	"os"
+	"runtime/debug"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/alecthomas/kong"
@@ -76,6 +78,9 @@ const (
 // nonzero status.
 func Main(more ...entity.Feature) {
 	completeLoad()
+	if build, ok := debug.ReadBuildInfo(); ok && build.Main.Sum != "" { // Only `go install PATH@VERSION` records a sum.
+		server.Version = strings.TrimPrefix(build.Main.Version, "v")
+	}
 	server.Features = slices.Concat(feature.All, more)
 	Run(new(commandLine), os.Args[1:], ExitCode)
 }

@@ -17,10 +17,9 @@ import (
 	"syscall"
 	"time"
 
-	"kith.example/sdk/go/transport"
-
 	"kith.example/actors/entity"
 	"kith.example/gateway/auth"
+	"kith.example/gateway/client/transport"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/chatexport"
 	"kith.example/internal/config"

@@ -18,10 +18,9 @@ import (
 	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith.example/sdk/go/transport"
-
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/client/transport"
 	"kith.example/internal/chatexport"
 )
 

@@ -15,9 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
-	"kith.example/sdk/go/transport"
-
 	"kith.example/actors/pb"
+	"kith.example/gateway/client/transport"
 	"kith.example/internal/chatexport"
 )
 

@@ -13,10 +13,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith.example/sdk/go/transport"
-
 	"kith.example/actors/entity"
 	"kith.example/gateway/client"
+	"kith.example/gateway/client/transport"
 	"kith.example/gateway/httpapi"
 )
 

@@ -10,6 +10,7 @@ require (
 	github.com/miekg/dns v1.1.76
 	google.golang.org/protobuf v1.36.12
 	kith.example v0.0.0
+	kith.example/sdk/go v0.0.0
 )
 
 require (

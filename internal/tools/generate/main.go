@@ -56,6 +56,9 @@ func run(root string, check bool) error {
 	if err := addClusterService(context.Background(), root, fresh); err != nil {
 		return err
 	}
+	if err := addTransport(root, fresh); err != nil {
+		return err
+	}
 	drift, err := compare(root, fresh)
 	if err != nil {
 		return err

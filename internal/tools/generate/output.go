@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,7 +39,8 @@ func compare(root string, fresh map[string][]byte) (drift, error) {
 	}
 	present, err := find(root, "")
 	for _, name := range present {
-		generated := strings.HasSuffix(name, generatedSuffix) || strings.HasSuffix(name, factsSuffix) || isPublicProto(name)
+		generated := strings.HasSuffix(name, generatedSuffix) || strings.HasSuffix(name, factsSuffix) || isPublicProto(name) ||
+			path.Dir(name) == transportCopyDir
 		if _, ok := fresh[name]; generated && !ok {
 			d.superfluous = append(d.superfluous, name)
 		}

@@ -27,7 +27,7 @@ beforeEach(() => {
 
 test('a token and a link that has one sign somebody in', () => {
   expect(saveSession(` ${token('ann')}\n`)?.user).toBe('ann');
-  expect(saveSession(`https://kith.example/#token=${token('мама')}`)).toMatchObject({
+  expect(saveSession(`https://chat.example/#token=${token('мама')}`)).toMatchObject({
     user: 'мама',
     tenant: 'demo',
     device: 'phone',
@@ -37,7 +37,7 @@ test('a token and a link that has one sign somebody in', () => {
 
 test('anything else does not, and changes nothing', () => {
   saveSession(token('ann'));
-  for (const text of ['', 'ann', 'https://kith.example/', 'a.b.c', `x.${base64({ tenant: 'demo' })}.y`])
+  for (const text of ['', 'ann', 'https://chat.example/', 'a.b.c', `x.${base64({ tenant: 'demo' })}.y`])
     expect(saveSession(text), text).toBeUndefined();
   expect(session()?.user).toBe('ann');
 });

@@ -1,4 +1,5 @@
-package proto_test
+// Package publicapi_test compares the server with the Go SDK's package api, which is compiled from sdk/proto.
+package publicapi_test
 
 import (
 	"fmt"
@@ -16,8 +17,6 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/sdk/go/api"
 )
-
-// These tests compare the server with package api, which is compiled from the .proto files here.
 
 // publicDescriptors returns all public files, services, methods, messages and enums.
 func publicDescriptors() (all []protoreflect.Descriptor) {
