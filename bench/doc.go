@@ -1,4 +1,4 @@
-// Package bench measures the cost of each stage of message processing. README.md lists the results and how
+// Package bench measures the cost of each stage of message processing. README.md lists the benchmarks and how
 // to reproduce them.
 //
 // The workload matches the comparison with other servers: 400 users in 200 pairs, each with a fixed number

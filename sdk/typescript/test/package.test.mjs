@@ -65,6 +65,13 @@ after(async () => {
   await rm(cwd, { recursive: true });
 });
 
+test("the client in the repository's README sends a message", limits, async (t) => {
+  const [, code] = (await readFile(source('../../README.md'), 'utf8')).match(/^```js hello\.mjs\n([\s\S]*?)^```$/m);
+  await save('hello.mjs', code.replace('http://127.0.0.1:8000', network.url));
+  await call('bob', 'Dialogs.List', {});
+  await start(t, ['hello.mjs'], { KITH_TOKEN: server.token('reader', 'cli') }).prints(/reader: Hello, Bob! \[sent]/);
+});
+
 /** start runs a program of the project until the test ends. */
 function start(t, args, env) {
   const child = spawn(process.execPath, args, { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
