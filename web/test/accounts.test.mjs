@@ -333,7 +333,8 @@ withAccounts('the sign-up form leaves the focus in a field that the user has cho
       element.click();
     });
     password().focus();
-    await new Promise((resolve) => setTimeout(resolve, 300)); // Effects run after the next frame.
+    // The form's effects run after the next frame.
+    for (let i = 0; i < 2; i++) await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
     return document.activeElement.ariaLabel;
   });
   assert.equal(focused, 'Password');

@@ -42,6 +42,15 @@ async function sends(person, caption) {
 /** widths returns the widths of the downloaded images in a part of the page. */
 const widths = (part) => part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
 
+/** requestsOwnPhoto gives a user a photo, and waits until their page requests it. Avatars already on screen come first. */
+async function requestsOwnPhoto(person) {
+  const { ref } = await upload(person, await sampleImage('dawn', 300, 200));
+  await Promise.all([
+    person.page.waitForRequest((r) => r.url().includes(ref)),
+    person.call('Profiles.Change', { request_id: 'photo', avatar: ref }),
+  ]);
+}
+
 const history = async (person, conversation_id) =>
   (await person.call('Messages.History', { conversation_id })).events?.filter((e) => e.body.content) ?? [];
 
@@ -532,7 +541,8 @@ browserTest(
   'files: a photo becomes the picture of a profile, which is not loaded for somebody who has not accepted a request',
   async (fixture) => {
     const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
-    await ann.says(await fixture.direct(ann, bob), 'hello');
+    const talk = await fixture.direct(ann, bob);
+    await ann.says(talk, 'hello');
     await ann.page.evaluate(() => {
       location.hash = '#/settings/profile';
     });
@@ -556,11 +566,17 @@ browserTest(
     await eve.call('Messages.Send', { conversation_id, content: { image: { media } } });
     await button(bob.chats, 'Requests 1').click();
     await bob.row('Eve').waitFor();
-    await bob.page.evaluate((to) => {
-      location.hash = to;
-    }, `#/c/${conversation_id}/files`);
-    await bob.page.getByRole('region', { name: /Eve|Files/ }).waitFor();
-    await bob.page.waitForTimeout(500); // No event signals that an image will not load, so wait.
+    const opensFiles = (chat) =>
+      bob.page.evaluate((to) => {
+        location.hash = to;
+      }, `#/c/${chat}/files`);
+    const mediaTab = button(bob.page, 'Media');
+    await opensFiles(talk); // Loads the panel's code, so that it could appear at once for Eve's request.
+    await mediaTab.waitFor();
+    await opensFiles(conversation_id);
+    await bob.page.getByRole('region', { name: 'Eve' }).getByRole('log').getByText('Photo').waitFor();
+    await requestsOwnPhoto(bob);
+    assert.equal(await mediaTab.count(), 0);
     assert.deepEqual(loaded, []);
     await bob.opens('Eve');
     await bob.writes('hello');
@@ -653,7 +669,7 @@ browserTest(
       .last()
       .click();
     await button(bob.page, 'Decline Zed').waitFor();
-    await bob.page.waitForTimeout(1000); // No event signals that an image will not load, so wait.
+    await requestsOwnPhoto(bob);
     assert.ok(!loaded);
     await button(bob.page, 'Approve Zed').click();
     await zed.isIn(conversation_id);

@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process';
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { chromium } from 'playwright-core';
+import { installClock } from './fake-clock.mjs';
 import { NetworkProxy } from './proxy.mjs';
 import { Server } from './server.mjs';
 
@@ -79,9 +80,9 @@ export const shared = {
   },
   /**
    * context opens an empty browser profile. Unless `settings.serviceWorkers` is set, the service worker waits for
-   * installWorker.
+   * installWorker. `fakeClock` enables passTime.
    */
-  async context(settings) {
+  async context({ fakeClock, ...settings } = {}) {
     const browser = needsFullBrowser(settings) ? await this.fullBrowser() : this.browser;
     const context = await browser.newContext({
       viewport: { width: 1280, height: 800 },
@@ -90,7 +91,8 @@ export const shared = {
       ...settings,
     });
     context.setDefaultTimeout(defaultTimeout);
-    if (!settings?.serviceWorkers) await context.addInitScript(holdWorker);
+    if (!settings.serviceWorkers) await context.addInitScript(holdWorker);
+    if (fakeClock) await installClock(context);
     return context;
   },
   async stop() {
@@ -173,8 +175,8 @@ export class Fixture {
   }
 
   /** chat creates Ann and Bob, and opens their chat in Ann's browser. Bob has no browser. */
-  async chat() {
-    const [ann, bob] = [await this.person('Ann'), await this.apiUser('Bob')];
+  async chat(settings) {
+    const [ann, bob] = [await this.person('Ann', settings), await this.apiUser('Bob')];
     const talk = await this.direct(ann, bob);
     await ann.opens('Bob');
     return { ann, bob, talk };

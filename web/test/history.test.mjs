@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { browserTest } from './browser-test.mjs';
+import { passTime } from './fake-clock.mjs';
 import { until } from './fixture.mjs';
 
 /** The page holds at most this many messages. */
@@ -273,7 +274,7 @@ browserTest('a page that is opened on a chat stops at what has come since it was
 browserTest(
   'a chat stops at what was missed without a network, a sync leaves it there, and a link leads past it',
   async (fixture) => {
-    const { ann, bob, talk } = await fixture.chat();
+    const { ann, bob, talk } = await fixture.chat({ fakeClock: true });
     await until(await bob.says(talk, 'Good night'), async () => (await ann.dialog(talk)).state.read);
     await ann.installWorker();
     ann.link.cut();
@@ -287,7 +288,7 @@ browserTest(
     await saysMany(bob, talk, 50);
     await fixture.group('Lunch', ann);
     await ann.row('Lunch').waitFor();
-    await pause(1500); // Long enough for the page to send a read marker.
+    await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
     await until(true, () => isInView(ann, 'Good morning'));
     assert.ok((await ann.dialog(talk)).state.unread > 200);
     await ann.page.goto('about:blank');
@@ -320,7 +321,7 @@ browserTest(
 );
 
 browserTest('a link past unread messages leaves them unread, and a button leads back to them', async (fixture) => {
-  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const [ann, bob] = [await fixture.person('Ann', { fakeClock: true }), await fixture.apiUser('Bob')];
   const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 78);
@@ -331,7 +332,7 @@ browserTest('a link past unread messages leaves them unread, and a button leads 
   }, `#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'The end'));
   for (const by of [-0.2, 0.2, -1]) await inView(ann, by);
-  await pause(1500); // Long enough for the page to send a read marker.
+  await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
   assert.equal((await ann.dialog(talk)).state.unread, 80);
   await ann.page.getByRole('button', { name: 'Go to latest message' }).waitFor();
   await fixture.screenshot(ann, 'past-unread');
@@ -344,7 +345,7 @@ browserTest('a link past unread messages leaves them unread, and a button leads 
 browserTest(
   'unread messages that cannot be fetched stay unread for who has scrolled, also if the network returns between two tries',
   async (fixture) => {
-    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const [ann, bob] = [await fixture.person('Ann', { fakeClock: true }), await fixture.apiUser('Bob')];
     const talk = await fixture.direct(ann, bob);
     await bob.says(talk, 'Good morning');
     await saysMany(bob, talk, 300);
@@ -352,16 +353,17 @@ browserTest(
     await ann.row('The end').waitFor();
     await ann.goesOffline();
     await ann.opens('Bob');
-    const firstTry = pause(5300);
+    const now = () => ann.page.evaluate(() => performance.now());
+    const betweenTries = (await now()) + 5300; // The first request fails after 5 s, and the page can retry after 6 s.
     await ann.sees('The end');
     await inView(ann, -0.3);
-    await firstTry;
+    await ann.page.clock.runFor(Math.max(0, Math.ceil(betweenTries - (await now()))));
     ann.link.restore();
     await ann.page.evaluate(() => {
       for (const event of ['offline', 'online']) dispatchEvent(new Event(event));
     }); // These events make the client reconnect immediately.
     await ann.page.getByText('You’re offline.').waitFor({ state: 'detached' });
-    await pause(1500); // Long enough for the page to send a read marker.
+    await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
     await ann.page.getByRole('button', { name: '302 new messages' }).click();
     await until(true, () => isInView(ann, 'Good morning'));
     assert.ok((await ann.dialog(talk)).state.unread > 270);
@@ -369,7 +371,7 @@ browserTest(
 );
 
 browserTest('unread messages that cannot be fetched stay unread, and come with the network', async (fixture) => {
-  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const [ann, bob] = [await fixture.person('Ann', { fakeClock: true }), await fixture.apiUser('Bob')];
   const talk = await fixture.direct(ann, bob);
   await ann.installWorker();
   await bob.says(talk, 'Good morning');
@@ -381,7 +383,7 @@ browserTest('unread messages that cannot be fetched stay unread, and come with t
   ann.link.cut();
   await ann.opens('Bob');
   await ann.sees('The end');
-  await pause(7000); // Long enough for the page's request to fail.
+  await passTime(ann.page, 7000); // Long enough for the page's request to fail.
   ann.link.restore();
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 270);
@@ -444,7 +446,7 @@ browserTest('the line of new messages goes when they were read on another device
 browserTest(
   'when another device has read a part, the line of new messages moves and the rest stays unread',
   async (fixture) => {
-    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const [ann, bob] = [await fixture.person('Ann', { fakeClock: true }), await fixture.apiUser('Bob')];
     const talk = await fixture.direct(ann, bob);
     await saysMany(bob, talk, 39);
     const seq = await bob.says(talk, 'Read on the phone');
@@ -454,7 +456,7 @@ browserTest(
     await ann.log.getByText('60 new messages').waitFor();
     await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
     await ann.log.getByText('20 new messages').waitFor();
-    await pause(1500); // Long enough for the page to send a read marker.
+    await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
     assert.equal((await ann.dialog(talk)).state.unread, 20);
   },
 );
@@ -515,7 +517,7 @@ browserTest(
 browserTest(
   'the reader keeps their place if the network goes again just after a long sync, and then loses what was deleted',
   async (fixture) => {
-    const { ann, bob, talk } = await fixture.chat();
+    const { ann, bob, talk } = await fixture.chat({ fakeClock: true });
     await saysMany(bob, talk, 30);
     const seq = await bob.says(talk, 'A mistake');
     await saysMany(bob, talk, 30);
@@ -541,7 +543,7 @@ browserTest(
     ann.link.restore();
     await until('cut', () => ann.link.state);
     await ann.page.getByText('You’re offline.').waitFor();
-    await pause(6000); // Long enough for the page's request to fail.
+    await passTime(ann.page, 6000); // Long enough for the page's request to fail.
     assert.equal(await placeOf(ann, seq - 1), before);
     ann.link.restore();
     await ann.seesNoMore('A mistake');
@@ -614,7 +616,7 @@ browserTest('when the unread messages on the screen expire, the later ones stay 
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 300);
-  const other = await fixture.person('Ann');
+  const other = await fixture.person('Ann', { fakeClock: true });
   await other.opens('Bob');
   await until(true, async () => (await ann.dialog(talk)).state.read > 5);
   await other.goesOffline();
@@ -623,7 +625,7 @@ browserTest('when the unread messages on the screen expire, the later ones stay 
   await other.page.clock.setSystemTime(Date.now());
   other.link.restore();
   await other.page.getByText('You’re offline.').waitFor({ state: 'detached' });
-  await pause(3000); // Long enough for the page to send a read marker.
+  await passTime(other.page, 3000); // Long enough for the page to send a read marker.
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
 
@@ -641,7 +643,7 @@ browserTest('a chat that is cleared leaves the screen of who has scrolled up in 
 });
 
 browserTest('while a busy server refuses the sync, what was missed stays unread', async (fixture) => {
-  const { ann, bob, talk } = await fixture.chat();
+  const { ann, bob, talk } = await fixture.chat({ fakeClock: true });
   const seq = await bob.says(talk, 'Good night');
   await until(true, async () => (await ann.storedData()).includes(`"read":${seq}`));
   await until(seq, async () => (await ann.dialog(talk)).state.read);
@@ -653,7 +655,7 @@ browserTest('while a busy server refuses the sync, what was missed stays unread'
   await ann.page.goto(address);
   await ann.sees('Good night');
   await awaitRefusal(ann);
-  await pause(2000); // Long enough for the page to send a read marker.
+  await passTime(ann.page, 2000); // Long enough for the page to send a read marker.
   await ann.page.evaluate(refuse);
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 120);
@@ -666,12 +668,12 @@ browserTest(
     const talk = await fixture.direct(reader, bob);
     const seq = await bob.says(talk, 'A mistake');
     await saysMany(bob, talk, 100);
-    const ann = await fixture.person('Ann');
+    const ann = await fixture.person('Ann', { fakeClock: true });
     await ann.row('Bob').waitFor();
     await ann.page.evaluate(refuse, 'Messages.History');
     await ann.opens('Bob');
     await awaitRefusal(ann);
-    await pause(3000); // The first retries are refused, too.
+    await passTime(ann.page, 3000); // The first retries are refused, too.
     await ann.page.evaluate(refuse);
     await until(true, () => isInView(ann, 'A mistake'));
 
@@ -742,7 +744,7 @@ browserTest('the text in view does not move when the message at its top grows, s
 browserTest(
   'what comes behind a sheet stays unread, and who scrolls in a window without the focus stays where they are',
   async (fixture) => {
-    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const [ann, bob] = [await fixture.person('Ann', { fakeClock: true }), await fixture.apiUser('Bob')];
     const talk = await fixture.group('Club', bob, ann);
     const unread = async () => (await ann.dialog(talk)).state.unread;
     const hello = await bob.says(talk, 'Hello');
@@ -753,7 +755,7 @@ browserTest(
     await bob.says(talk, 'Good morning');
     const newest = Math.max(...(await saysMany(bob, talk, 39)));
     await ann.log.locator(`[data-seq="${newest}"]`).waitFor();
-    await pause(1500); // Long enough for the page to send a read marker.
+    await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
     assert.equal(await unread(), 40);
     await ann.page.keyboard.press('Escape');
     await until(true, () => isInView(ann, 'Good morning'));
@@ -766,7 +768,7 @@ browserTest(
     await until(true, () => isInView(ann, 'The end'));
     const sight = await inView(ann, -2);
     await focus(ann, true);
-    await pause(1500); // Long enough for the page to send a read marker.
+    await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
     assert.deepEqual([await inView(ann), await unread()], [sight, 100]);
   },
 );
@@ -780,7 +782,7 @@ browserTest(
       await bob.call('Pins.Pin', { conversation_id: club, seq: await bob.says(club, text) });
     await saysMany(bob, club, 200);
     await reader.says(club, 'Hello');
-    const ann = await fixture.person('Ann');
+    const ann = await fixture.person('Ann', { fakeClock: true });
     const opensPins = async () => {
       await ann.page.locator('.pinned button').click();
       await ann.page.getByRole('dialog').waitFor();
@@ -793,7 +795,7 @@ browserTest(
     await ann.sees('The end');
     await ann.page.getByRole('dialog').getByRole('link', { name: 'First pin' }).click();
     await until(true, () => isInView(ann, 'First pin'));
-    await pause(1500); // Long enough for the page to send a read marker.
+    await passTime(ann.page, 1500); // Long enough for the page to send a read marker.
     assert.equal((await ann.dialog(club)).state.unread, 40);
     await goToNewest(ann);
     await until(true, () => isInView(ann, 'Good morning'));

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { browserTest } from './browser-test.mjs';
+import { passTime } from './fake-clock.mjs';
 import { until } from './fixture.mjs';
 
 const home = { latitude: 48.861234, longitude: 2.336789, accuracy: 20 };
@@ -46,8 +47,8 @@ async function walker(fixture, name, geolocation, settings) {
   });
 }
 
-async function two(fixture) {
-  const [ann, bob] = [await walker(fixture, 'Ann', home), await walker(fixture, 'Bob', north(2000))];
+async function two(fixture, annSettings) {
+  const [ann, bob] = [await walker(fixture, 'Ann', home, annSettings), await walker(fixture, 'Bob', north(2000))];
   const talk = await fixture.direct(ann, bob);
   await ann.says(talk, 'hello');
   await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
@@ -135,7 +136,7 @@ browserTest('a live location that was stopped without a connection sends no more
 browserTest(
   'a live location from another device says if nobody sees it and if its point is old, and is stopped here without asking this browser',
   async (fixture) => {
-    const { ann, bob, talk } = await two(fixture);
+    const { ann, bob, talk } = await two(fixture, { fakeClock: true });
     await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
     await ann.call('Privacy.Set', { act: 'SEE_LIVE', audience: 'NOBODY' });
     const { seq } = await ann.call('Live.Start', { conversation_id: talk, seconds: 24 * 3600 });
@@ -162,7 +163,7 @@ browserTest(
     await bob.page.clock.setSystemTime(Date.now());
     await bob.page.keyboard.press('Escape');
 
-    await ann.page.waitForTimeout(1200); // Long enough for the page to check twice whether to send a point.
+    await passTime(ann.page, 1200); // Long enough for the page to check twice whether to send a point.
     await ann.strip.getByRole('button', { name: 'Stop' }).click();
     await bob.sees('Ended');
     assert.equal(await ann.fixes(), 0);

@@ -606,13 +606,16 @@ browserTest(
     await ann.call('Privacy.Block', { user_id: eve.id });
     await ann.page.goto('about:blank');
     await ann.page.route('**/assets/**/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));
+    await ann.page.addInitScript(() => {
+      // The guard stops watching for new buttons after 10 seconds, which a slow machine can need to load the page.
+      const { setTimeout: start } = globalThis;
+      globalThis.setTimeout = (run, ms, ...args) => (ms === 10_000 ? 0 : start(run, ms, ...args));
+    });
     await ann.page.addInitScript(() =>
       new MutationObserver(() =>
         queueMicrotask(() => {
           const button = [...document.querySelectorAll('button')].find((b) => b.textContent.includes('Unblock'));
-          if (button)
-            // The clickjacking guard ends after 10 seconds.
-            globalThis.atFirst ??= performance.now() > 10_000 ? 'none' : getComputedStyle(button).pointerEvents;
+          if (button) globalThis.atFirst ??= getComputedStyle(button).pointerEvents;
         }),
       ).observe(document, { childList: true, subtree: true }),
     );

@@ -45,9 +45,11 @@ browserTest('who is signed out from another device signs in again, and is where 
   const { pathname, hash } = new URL(ann.page.url());
   await ann.call('Devices.SignOut', { device_id: 'browser' });
   await ann.page.getByRole('heading', { name: 'This device was signed out' }).waitFor();
+  const second = () => Math.floor(Date.now() / 1000);
+  const signedOutAt = second();
   await until([], () => ann.page.evaluate(() => indexedDB.databases())); // The device's next user must find no data.
   // Issue times are in whole seconds, so a token from the second of the sign-out is revoked too.
-  await new Promise((resolve) => setTimeout(resolve, 1100));
+  await until(true, () => second() > signedOutAt);
   await ann.page.getByRole('textbox', { name: 'Sign-in link' }).fill(ann.signInLink());
   await ann.page.keyboard.press('Enter');
   await ann.page.getByRole('region', { name: 'Bob' }).waitFor();

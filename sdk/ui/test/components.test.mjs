@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { browserTest, browserTests } from '../../../web/test/browser-test.mjs';
+import { passTime } from '../../../web/test/fake-clock.mjs';
 import { launch, shared, until, which } from '../../../web/test/fixture.mjs';
 import { sampleImage, upload } from '../../../web/test/samples.mjs';
 import { Server } from '../../../web/test/server.mjs';
@@ -384,7 +385,7 @@ appTest('among 10,000 messages, a new one renders only its row and its neighbor'
     await ann.call('Imports.Messages', { conversation_id, messages });
   }
   await ann.says(conversation_id, 'Neighbor');
-  const app = await AppUser.open(site.origin, ann);
+  const app = await AppUser.open(site.origin, ann, {}, { fakeClock: true });
   await app.presses(/^Diary/);
   await app.sees('Neighbor');
 
@@ -414,7 +415,7 @@ appTest('among 10,000 messages, a new one renders only its row and its neighbor'
   await app.presses(/^Diary/);
   await app.sees('Neighbor');
   const takeRendered = () => app.page.evaluate(() => [...new Set(globalThis.rendered.splice(0))].sort());
-  await until([], () => app.page.waitForTimeout(1000).then(takeRendered));
+  await until([], () => passTime(app.page, 1000).then(takeRendered));
   await ann.says(conversation_id, 'New');
   await app.sees('New');
   assert.deepEqual(await takeRendered(), ['Neighbor', 'New']);

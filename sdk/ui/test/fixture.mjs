@@ -64,11 +64,11 @@ export async function serveApp() {
 
 /** AppUser adds the app, on a phone-sized screen, to a user from `fixture.apiUser`. */
 export class AppUser {
-  static async open(origin, user, query = {}) {
+  static async open(origin, user, query = {}, settings = {}) {
     const app = new AppUser();
     app.fetchToken = () => user.server.token(user.id, 'app');
     user.link = await NetworkProxy.open(user.server.port);
-    user.context = await shared.context({ viewport: { width: 390, height: 780 }, locale: 'en-US' });
+    user.context = await shared.context({ viewport: { width: 390, height: 780 }, locale: 'en-US', ...settings });
     user.context.on('weberror', (event) => user.errors.push(String(event.error().stack)));
     user.context.on('console', (message) => message.type() === 'error' && user.errors.push(message.text()));
     await user.context.exposeFunction('fetchToken', () => app.fetchToken());

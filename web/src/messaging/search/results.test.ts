@@ -31,7 +31,7 @@ test('a deleted comment leaves results that are open, and the pages that were lo
 
   call.mockRejectedValueOnce({ code: 'overloaded' });
   recheck();
-  await new Promise((resolve) => setTimeout(resolve, 5));
+  await vi.waitFor(() => expect(call.mock.settledResults.at(-1)?.type).toBe('rejected'));
   expect([shown(), results.value?.refused]).toEqual([[1, 3], undefined]);
 });
 
