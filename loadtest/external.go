@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/result"
 )
@@ -27,7 +27,7 @@ func (s *Server) RunExternal(ctx context.Context, load func() (*Report, error)) 
 			s.Address)
 	}
 	var status cluster.Status
-	switch named, unknown := len(s.nodes()), s.Cluster(ctx, httpapi.ClusterRequest{}, &status); {
+	switch named, unknown := len(s.nodes()), s.Cluster(ctx, adminapi.ClusterRequest{}, &status); {
 	case unknown != nil && named == 1:
 		r.Settings = append(r.Settings, result.Setting{Name: "nodes", Value: "unknown"})
 	case len(status.AllNodes()) > named:

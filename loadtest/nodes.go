@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 const (
@@ -101,7 +101,7 @@ func (s *Server) profileAll(ctx context.Context, file string, d time.Duration) e
 }
 
 // Cluster calls the admin API behind `kith cluster` and decodes the response into answer.
-func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answer any) error {
+func (s *Server) Cluster(ctx context.Context, what adminapi.ClusterRequest, answer any) error {
 	text, _ := json.Marshal(what) // Encoding this struct cannot fail.
 	text, err := s.request(ctx, http.MethodPost, "/admin/cluster/do", bytes.NewReader(text), changeTimeout)
 	if err != nil {
@@ -121,8 +121,8 @@ func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...stri
 // addNodes adds nodes to member's replica set, waits until the cluster is healthy, and returns their names.
 func (c *Child) addNodes(ctx context.Context, member *Server, count int, spawn func(...string) (*Child, error)) (names []string, err error) {
 	for range count {
-		var i httpapi.Invitation
-		if err := member.Cluster(ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: anyPort}, &i); err != nil {
+		var i adminapi.Invitation
+		if err := member.Cluster(ctx, adminapi.ClusterRequest{Do: adminapi.ClusterInvite, Listen: anyPort}, &i); err != nil {
 			return nil, fmt.Errorf("invite a node: %w", err)
 		}
 		name := fmt.Sprint("load-", len(c.nodes())+1)
@@ -143,7 +143,7 @@ func (c *Child) awaitHealthy(ctx context.Context) error {
 	defer cancel()
 	for waiting := c.nodes(); len(waiting) > 0; {
 		var s cluster.Status
-		if err := waiting[0].Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
+		if err := waiting[0].Cluster(ctx, adminapi.ClusterRequest{}, &s); err != nil {
 			return fmt.Errorf("wait for %d nodes to be ready: %w", len(c.nodes()), err)
 		}
 		if cluster.IsHealthy(s, len(c.nodes()), c.voters) {
@@ -161,8 +161,8 @@ func (c *Child) awaitHealthy(ctx context.Context) error {
 func (c *Child) AddGateways(ctx context.Context, gateways, connections int, shared bool) (*Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
 	defer cancel()
-	var i httpapi.Invitation
-	if err := c.Cluster(ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway, Listen: anyPort}, &i); err != nil {
+	var i adminapi.Invitation
+	if err := c.Cluster(ctx, adminapi.ClusterRequest{Do: adminapi.ClusterInviteGateway, Listen: anyPort}, &i); err != nil {
 		return nil, fmt.Errorf("invite gateways: %w", err)
 	}
 	var all []*Server

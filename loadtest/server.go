@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // A Server describes the server under test.
@@ -122,7 +122,7 @@ func (s *Server) Profile(ctx context.Context, file string, d time.Duration) erro
 
 // CreateKey creates a server key for Tenant.
 func (s *Server) CreateKey(ctx context.Context, name string, scopes ...string) (string, error) {
-	req, err := json.Marshal(httpapi.KeysRequest{Tenant: Tenant, Create: name, Scopes: scopes})
+	req, err := json.Marshal(adminapi.KeysRequest{Tenant: Tenant, Create: name, Scopes: scopes})
 	if err != nil {
 		return "", err
 	}
@@ -130,7 +130,7 @@ func (s *Server) CreateKey(ctx context.Context, name string, scopes ...string) (
 	if err != nil {
 		return "", fmt.Errorf("create a server key: %w", err)
 	}
-	var created httpapi.Keys
+	var created adminapi.Keys
 	err = json.Unmarshal(body, &created)
 	return created.Key, err
 }
@@ -152,7 +152,7 @@ func (s *Server) request(ctx context.Context, method, path string, sent io.Reade
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := httpapi.OperatorClient(s.DataDir).Do(req)
+	resp, err := adminapi.OperatorClient(s.DataDir).Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -275,7 +275,7 @@ func bytesWritten(pid int) (n uint64) {
 }
 
 // version returns the version that the server reports.
-func (s *Server) version(ctx context.Context) (v httpapi.Build, err error) {
+func (s *Server) version(ctx context.Context) (v adminapi.Build, err error) {
 	if s.Backends != nil {
 		return s.Backends[0].version(ctx)
 	}

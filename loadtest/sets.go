@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // MaxSets limits the replica sets that a test starts on one machine.
@@ -46,7 +46,7 @@ func (c *Child) Split(ctx context.Context, sets int, spawn func(settings ...stri
 		if err != nil {
 			return err
 		}
-		if err := member.Cluster(ctx, httpapi.ClusterRequest{Do: httpapi.ClusterSplit, Set: shards.First, Onto: names}, new(any)); err != nil {
+		if err := member.Cluster(ctx, adminapi.ClusterRequest{Do: adminapi.ClusterSplit, Set: shards.First, Onto: names}, new(any)); err != nil {
 			return fmt.Errorf("split set %d: %w", shards.First, err)
 		}
 		members[(shards.First+shards.End)/2] = c.Others[len(c.Others)-1]

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/machine"
 	"kith.example/loadtest/oracle"
@@ -212,7 +212,7 @@ func (l *leader) countSessions(ctx context.Context, r *Report) error {
 func (s *Server) sessions(ctx context.Context) (counts []float64, err error) {
 	if s.Backends != nil {
 		var status cluster.Status
-		err = s.Backends[0].Cluster(ctx, httpapi.ClusterRequest{}, &status)
+		err = s.Backends[0].Cluster(ctx, adminapi.ClusterRequest{}, &status)
 		for _, g := range status.Gateways {
 			counts = append(counts, float64(g.Connections))
 		}

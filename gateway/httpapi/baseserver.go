@@ -10,20 +10,20 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// baseServer wraps a fasthttp server with connection limits and graceful shutdown.
-type baseServer struct {
+// BaseServer wraps a fasthttp server with connection limits and graceful shutdown.
+type BaseServer struct {
 	http        *fasthttp.Server
 	limits      limits
-	connMetrics connMetrics
+	connMetrics ConnMetrics
 
 	mu      sync.Mutex // guards the fields below
 	ln      *listener
 	stopped bool
 }
 
-func newBaseServer(http *fasthttp.Server, l limits, c connMetrics) *baseServer {
+func newBaseServer(http *fasthttp.Server, l limits, c ConnMetrics) *BaseServer {
 	http.Handler = withoutPipelining(http.Handler)
-	return &baseServer{http: http, limits: l, connMetrics: c}
+	return &BaseServer{http: http, limits: l, connMetrics: c}
 }
 
 // settings returns the fasthttp settings that all servers of this package have in common.
@@ -48,8 +48,8 @@ type discardLogger struct{}
 // Printf implements fasthttp.Logger.
 func (discardLogger) Printf(string, ...any) {}
 
-// serve serves ln until shutdown, or until ln fails.
-func (s *baseServer) serve(ln net.Listener) error {
+// Serve serves ln until Shutdown, or until ln fails.
+func (s *BaseServer) Serve(ln net.Listener) error {
 	s.mu.Lock()
 	limited := newListener(ln, s.limits, s.connMetrics)
 	s.ln = limited
@@ -64,8 +64,8 @@ func (s *baseServer) serve(ln net.Listener) error {
 	return nil
 }
 
-// shutdown stops the server gracefully. See Server.Shutdown.
-func (s *baseServer) shutdown(ctx context.Context) error {
+// Shutdown stops the server gracefully. See Server.Shutdown.
+func (s *BaseServer) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.stopped = true
 	ln := s.ln

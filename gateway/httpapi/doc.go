@@ -24,7 +24,5 @@
 // [Server] also serves the web client, whose content security policy allows connections only to this
 // server (static.go).
 //
-// [InternalServer] serves health checks over TCP, and operator endpoints such as profiles and
-// backups on a Unix socket. The console is the only web page that may call them (console.go).
-// It is in this package because it shares many unexported identifiers with Server.
+// [NewPlainServer] offers the connection limits and the framing checks without the API, for package adminapi.
 package httpapi

@@ -104,7 +104,7 @@ func (s *Server) withProblems(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		if p := next(x); p != nil {
 			p.Instance = fmt.Sprintf("%016x", rand.Uint64())
-			p.write(x.Ctx)
+			p.Write(x.Ctx)
 			if x.route.WriteError != nil {
 				x.route.WriteError(x, p)
 			}
@@ -135,7 +135,7 @@ const strictTransportSecurity = "max-age=31536000"
 // withHeaders sets the headers common to all responses.
 func (s *Server) withHeaders(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
-		setSecurityHeaders(x.Ctx)
+		SetSecurityHeaders(x.Ctx)
 		if s.cfg.HTTPS {
 			x.Ctx.Response.Header.Set(fasthttp.HeaderStrictTransportSecurity, strictTransportSecurity)
 		}
@@ -143,8 +143,8 @@ func (s *Server) withHeaders(next HandlerFunc) HandlerFunc {
 	}
 }
 
-// setSecurityHeaders disables MIME sniffing and caching.
-func setSecurityHeaders(ctx *fasthttp.RequestCtx) {
+// SetSecurityHeaders disables MIME sniffing and caching.
+func SetSecurityHeaders(ctx *fasthttp.RequestCtx) {
 	ctx.Response.Header.Set(fasthttp.HeaderXContentTypeOptions, "nosniff")
 	ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
 }

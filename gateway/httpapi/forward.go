@@ -33,7 +33,7 @@ type Forwarder struct {
 	server      *http.Server
 	proxy       *httputil.ReverseProxy
 	transport   *http.Transport
-	connMetrics connMetrics
+	connMetrics ConnMetrics
 	busy        *limiter.Pool // the connections that are protected from eviction
 }
 
@@ -78,7 +78,7 @@ func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) 
 		Handler: f, ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout, MaxHeaderBytes: cfg.MaxHeaderBytes, ErrorLog: discard,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 	}
-	f.connMetrics, err = newConnMetrics(metrics, "http", "the HTTP API")
+	f.connMetrics, err = NewConnMetrics(metrics, "http", "the HTTP API")
 	return f, err
 }
 

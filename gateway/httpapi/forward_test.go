@@ -120,7 +120,7 @@ func TestForwarder_EvictsStalledRequestButNotWaitingOne(t *testing.T) {
 }
 
 func TestForwarder_BodyThatEndsAfterResponseStaysEvictable(t *testing.T) {
-	l := newListener(nil, limits{conns: 1}, connMetrics{open: prometheus.NewGauge(prometheus.GaugeOpts{})})
+	l := newListener(nil, limits{conns: 1}, ConnMetrics{open: prometheus.NewGauge(prometheus.GaugeOpts{})})
 	client, _ := net.Pipe()
 	state := &forwarding{conn: l.admit(client)}
 	state.allowEviction()

@@ -37,7 +37,7 @@ const (
 type listener struct {
 	net.Listener
 	limits      limits
-	connMetrics connMetrics
+	connMetrics ConnMetrics
 
 	mu        sync.Mutex // guards the fields below, conn.evictable and conn.longPoll
 	conns     map[*conn]struct{}
@@ -46,7 +46,7 @@ type listener struct {
 	longPolls int // the number of conns that are exempt from limits
 }
 
-func newListener(ln net.Listener, l limits, c connMetrics) *listener {
+func newListener(ln net.Listener, l limits, c ConnMetrics) *listener {
 	return &listener{Listener: ln, limits: l, connMetrics: c, conns: map[*conn]struct{}{}}
 }
 

@@ -15,19 +15,19 @@ type metrics struct {
 	requests    *prometheus.CounterVec
 	latency     *prometheus.HistogramVec
 	panics      prometheus.Counter
-	connMetrics connMetrics
+	connMetrics ConnMetrics
 }
 
-// connMetrics holds the connection metrics of a listener.
-type connMetrics struct {
+// ConnMetrics holds the connection metrics of a listener.
+type ConnMetrics struct {
 	open              prometheus.Gauge
 	rejected, evicted prometheus.Counter
 }
 
-// newConnMetrics registers a listener's metrics. name appears in the metric names, and listener in the
+// NewConnMetrics registers a listener's metrics. name appears in the metric names, and listener in the
 // help texts.
-func newConnMetrics(r prometheus.Registerer, name, listener string) (connMetrics, error) {
-	c := connMetrics{
+func NewConnMetrics(r prometheus.Registerer, name, listener string) (ConnMetrics, error) {
+	c := ConnMetrics{
 		open: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "kith_" + name + "_connections", Help: "Open connections to " + listener + ".",
 		}),
@@ -57,7 +57,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}),
 	}
 	var err error
-	m.connMetrics, err = newConnMetrics(r, "http", "the HTTP API")
+	m.connMetrics, err = NewConnMetrics(r, "http", "the HTTP API")
 	return m, errors.Join(err, r.Register(m.requests), r.Register(m.latency), r.Register(m.panics))
 }
 

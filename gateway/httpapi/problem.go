@@ -58,8 +58,8 @@ func NewProblem(status int, e *entity.Error) *Problem {
 	}
 }
 
-// write replaces the response's status and body with p. Existing headers are kept.
-func (p *Problem) write(ctx *fasthttp.RequestCtx) {
+// Write replaces the response's status and body with p. Existing headers are kept.
+func (p *Problem) Write(ctx *fasthttp.RequestCtx) {
 	h := &ctx.Response.Header
 	if p.RetryAfter > 0 {
 		h.Set(fasthttp.HeaderRetryAfter, strconv.Itoa(int(math.Ceil(p.RetryAfter.Seconds()))))
@@ -97,5 +97,13 @@ func (p *Problem) log(log *slog.Logger, method string) {
 func TooManyRequests(wait time.Duration) *Problem {
 	p := ProblemOf(entity.ErrRateLimited)
 	p.RetryAfter = wait
+	return p
+}
+
+// MethodNotAllowed returns the problem for an unsupported HTTP method. supported is for the message, and allow is the
+// value of the Allow header.
+func MethodNotAllowed(supported, allow string) *Problem {
+	p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(supported))
+	p.allow = allow
 	return p
 }

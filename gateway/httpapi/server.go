@@ -71,7 +71,7 @@ type Server struct {
 	ctx           context.Context
 	cancel        context.CancelCauseFunc
 	chain         HandlerFunc
-	base          *baseServer
+	base          *BaseServer
 }
 
 // New validates cfg and returns a Server. Call Serve to start it.
@@ -174,11 +174,11 @@ func (s *Server) logPanic(method string, r any) {
 }
 
 // Serve accepts connections on ln until Shutdown is called. It returns an error if ln fails permanently.
-func (s *Server) Serve(ln net.Listener) error { return s.base.serve(ln) }
+func (s *Server) Serve(ln net.Listener) error { return s.base.Serve(ln) }
 
 // Shutdown stops accepting connections and waits for in-flight requests. If ctx is done first, it closes
 // the remaining connections and returns an error.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.cancel(entity.ErrServerStopping)
-	return s.base.shutdown(ctx)
+	return s.base.Shutdown(ctx)
 }

@@ -93,7 +93,7 @@ type coding struct {
 // the origins in connect.
 func (s *Server) addStaticFiles(files fs.FS, tiles MapConfig, connect ...string) error {
 	routes := []Route{tiles.route()}
-	err := walkPage(files, func(name string, serve func(*Exchange) *Problem) {
+	err := WalkPage(files, func(name string, serve func(*Exchange) *Problem) {
 		if name == "" {
 			serve = withPolicy(serve, allowSources(tiles.allowTiles(pagePolicy), "connect-src", connect...))
 		}
@@ -130,8 +130,8 @@ func StaticFile(name string, body []byte, immutable bool) HandlerFunc {
 	return f.serve
 }
 
-// walkPage calls add with the name and handler of each file. The name is empty for indexFile.
-func walkPage(files fs.FS, add func(name string, serve func(*Exchange) *Problem)) error {
+// WalkPage calls add with the name and handler of each file. The name is empty for indexFile.
+func WalkPage(files fs.FS, add func(name string, serve func(*Exchange) *Problem)) error {
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

@@ -67,10 +67,11 @@ type Attachment struct {
 
 // SendAttachment responds with a. It disconnects a client that reads less than 16 KiB per second.
 func (x *Exchange) SendAttachment(a Attachment) {
-	a.send(x.Ctx, func(p any) { x.server.logPanic(x.route.Name, p) })
+	a.Stream(x.Ctx, func(p any) { x.server.logPanic(x.route.Name, p) })
 }
 
-func (a Attachment) send(ctx *fasthttp.RequestCtx, panicked func(any)) {
+// Stream sends the attachment as the response to a request of a BaseServer. It calls panicked if Write panics.
+func (a Attachment) Stream(ctx *fasthttp.RequestCtx, panicked func(any)) {
 	r, w := io.Pipe()
 	go func() { // Exits at the latest when the response ends and r is closed.
 		err := error(nil)

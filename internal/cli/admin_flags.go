@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
 	"kith.example/storage"
@@ -69,7 +69,7 @@ func callSocket(socket, path string, body, answer any) error {
 	if err != nil {
 		return fmt.Errorf("encode the request: %w", err)
 	}
-	resp, err := httpapi.SocketClient(socket).Post("http://localhost"+path, "application/json", bytes.NewReader(text))
+	resp, err := adminapi.SocketClient(socket).Post("http://localhost"+path, "application/json", bytes.NewReader(text))
 	if err != nil {
 		return fmt.Errorf("connect to the operator socket: %w", client.Cause(err))
 	}
@@ -79,7 +79,7 @@ func callSocket(socket, path string, body, answer any) error {
 // readAnswer decodes a JSON response into answer, and closes it.
 func readAnswer(resp *http.Response, answer any) (err error) {
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, httpapi.MaxAdminBytes))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, adminapi.MaxAdminBytes))
 	if err != nil {
 		return fmt.Errorf("read the server's response: %w", err)
 	}
@@ -111,15 +111,15 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 	if err != nil {
 		return nil, err
 	}
-	r.Header.Set(httpapi.DataDirHeader, url.PathEscape(dataDir))
-	resp, err := httpapi.OperatorClient(dataDir).Do(r)
+	r.Header.Set(adminapi.DataDirHeader, url.PathEscape(dataDir))
+	resp, err := adminapi.OperatorClient(dataDir).Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the server at its internal address: %w", client.Cause(err))
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp, nil
 	}
-	text, err = io.ReadAll(io.LimitReader(resp.Body, httpapi.MaxAdminBytes))
+	text, err = io.ReadAll(io.LimitReader(resp.Body, adminapi.MaxAdminBytes))
 	if err = errors.Join(err, resp.Body.Close()); err != nil {
 		return nil, fmt.Errorf("read the server's response: %w", err)
 	}

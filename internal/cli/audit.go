@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"kith.example/actors/feature/moderation/audit"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // AuditCmd reads and verifies an audit log.
@@ -41,8 +41,8 @@ type AuditFlags struct {
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
-func (f *AuditFlags) log() httpapi.AuditLog {
-	return httpapi.AuditLog{Tenant: f.Tenant, Server: f.Server}
+func (f *AuditFlags) log() adminapi.AuditLog {
+	return adminapi.AuditLog{Tenant: f.Tenant, Server: f.Server}
 }
 
 // AuditListCmd prints entries.
@@ -67,10 +67,10 @@ func (c *AuditListCmd) Execute(out io.Writer) error {
 	if c.Limit < 1 {
 		return usage("--limit must be at least 1")
 	}
-	req := httpapi.AuditRequest{AuditLog: c.log(), User: c.User, Case: c.Case}
-	entries := []httpapi.AuditEntry{}
+	req := adminapi.AuditRequest{AuditLog: c.log(), User: c.User, Case: c.Case}
+	entries := []adminapi.AuditEntry{}
 	for more := true; more; more = req.Cursor != "" && len(entries) < c.Limit {
-		var page httpapi.AuditPage
+		var page adminapi.AuditPage
 		if err := c.call(context.Background(), http.MethodPost, "/admin/audit", req, &page); err != nil {
 			return err
 		}
@@ -79,12 +79,12 @@ func (c *AuditListCmd) Execute(out io.Writer) error {
 	}
 	entries = entries[:min(len(entries), c.Limit)]
 	if c.JSON {
-		return printJSON(out, httpapi.AuditPage{Entries: entries})
+		return printJSON(out, adminapi.AuditPage{Entries: entries})
 	}
 	return printTable(out, entries, "no entries", "INDEX\tTIME\tACTOR\tACTION\tSUBJECT\tCASE\tDETAIL", auditRow)
 }
 
-func auditRow(e httpapi.AuditEntry) []string {
+func auditRow(e adminapi.AuditEntry) []string {
 	caseID := "-"
 	detail := printable(e.Detail)
 	if e.Case != 0 {
@@ -120,7 +120,7 @@ func (c *AuditCheckpointCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *AuditCheckpointCmd) Execute(out io.Writer) error {
-	var signed httpapi.AuditCheckpoint
+	var signed adminapi.AuditCheckpoint
 	if err := c.call(context.Background(), http.MethodPost, "/admin/audit/checkpoint", c.log(), &signed); err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (c *AuditVerifyCmd) Execute(checkpoint io.Reader, out io.Writer) error {
 	// Also accept the quoted form that the server's log and webhooks contain.
 	signed := strings.Trim(strings.NewReplacer(`\n`, "\n", "\r", "").Replace(string(text)), "\" \n") + "\n"
 	var report audit.Report
-	request := httpapi.VerifyAuditRequest{AuditLog: c.log(), Checkpoint: signed}
+	request := adminapi.VerifyAuditRequest{AuditLog: c.log(), Checkpoint: signed}
 	if err := c.call(context.Background(), http.MethodPost, "/admin/audit/verify", request, &report); err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -32,7 +32,7 @@ func outputOf(t *testing.T, c interface{ Execute(io.Writer) error }) string {
 func (s *testServer) wantAuditLog(t *testing.T, want ...string) {
 	t.Helper()
 	s.AwaitSettled()
-	var page httpapi.AuditPage
+	var page adminapi.AuditPage
 	must(t, json.Unmarshal([]byte(outputOf(t, &AuditListCmd{AuditFlags: AuditFlags{AdminFlags: s.adminFlags(), JSON: true}, Limit: 100})), &page))
 	var got []string
 	for _, e := range slices.Backward(page.Entries) {
@@ -63,7 +63,7 @@ func TestAudit_RecordsOperatorCommands(t *testing.T) {
 		t.Errorf("Audit.Mine = %s, %v; want the token, but not the silent export", mine, err)
 	}
 	outputOf(t, &MarkCmd{AdminFlags: s.adminFlags(), User: "ann", Mark: "scam", Reason: "reports"})
-	for _, req := range []httpapi.KeysRequest{{Create: "shop", Scopes: []string{"read"}}, {Revoke: "shop"}} {
+	for _, req := range []adminapi.KeysRequest{{Create: "shop", Scopes: []string{"read"}}, {Revoke: "shop"}} {
 		must(t, new(s.adminFlags()).call(t.Context(), "POST", "/admin/keys", req, new(any)))
 	}
 	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
@@ -110,7 +110,7 @@ func TestAudit_PublishesCheckpoints(t *testing.T) {
 	must(t, err)
 	s := &testServer{started}
 	s.issueToken(t)
-	must(t, new(s.adminFlags()).call(t.Context(), "POST", "/admin/tenants/create", httpapi.CreateTenantRequest{Tenant: "acme"}, new(any)))
+	must(t, new(s.adminFlags()).call(t.Context(), "POST", "/admin/tenants/create", adminapi.CreateTenantRequest{Tenant: "acme"}, new(any)))
 	for _, tenant := range []entity.Tenant{0, 1} {
 		_, err = s.CallOn(trust.AuditLog(tenant), entity.Caller{Tenant: tenant}, "Audit.Publish", &pb.PublishAuditRequest{}) // Do not wait for the timer.
 		must(t, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/backup"
 	"kith.example/internal/config"
 )
@@ -58,8 +58,8 @@ func (c *BackupCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *BackupCmd) Execute(out io.Writer) error {
-	var done httpapi.BackupResult
-	if err := c.call(context.Background(), http.MethodPost, "/admin/backup", httpapi.BackupRequest{Dir: c.Name}, &done); err != nil {
+	var done adminapi.BackupResult
+	if err := c.call(context.Background(), http.MethodPost, "/admin/backup", adminapi.BackupRequest{Dir: c.Name}, &done); err != nil {
 		return err
 	}
 	if c.JSON {
@@ -82,7 +82,7 @@ func reminderText(reminder string) string {
 }
 
 // backupFilesText describes the uploaded files in a backup.
-func backupFilesText(f httpapi.BackupFiles) string {
+func backupFilesText(f adminapi.BackupFiles) string {
 	if f.InS3 {
 		return "Uploaded files are not included because they are stored in S3 (files.s3). Back up that bucket separately.\n"
 	}

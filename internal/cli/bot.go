@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // BotCmd manages bots.
@@ -65,9 +65,9 @@ func (c *BotCreateCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute creates the bot and prints its token.
 func (c *BotCreateCmd) Execute(out io.Writer) error {
-	return c.change(out, "create", httpapi.CreateBotRequest{
-		BotRequest: httpapi.BotRequest{Tenant: c.Tenant, Username: c.Username},
-		BotOptions: httpapi.BotOptions{Name: c.Name, Owner: c.Owner, ReadsMessages: c.ReadsMessages, Inline: c.Inline, InsecureURLs: c.InsecureURLs},
+	return c.change(out, "create", adminapi.CreateBotRequest{
+		BotRequest: adminapi.BotRequest{Tenant: c.Tenant, Username: c.Username},
+		BotOptions: adminapi.BotOptions{Name: c.Name, Owner: c.Owner, ReadsMessages: c.ReadsMessages, Inline: c.Inline, InsecureURLs: c.InsecureURLs},
 	})
 }
 
@@ -90,7 +90,7 @@ func (c *BotTokenCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute replaces the token and prints the new one.
 func (c *BotTokenCmd) Execute(out io.Writer) error {
-	return c.change(out, "token", httpapi.BotRequest{Tenant: c.Tenant, Username: c.Username})
+	return c.change(out, "token", adminapi.BotRequest{Tenant: c.Tenant, Username: c.Username})
 }
 
 // BotDeleteCmd deletes a bot.
@@ -112,12 +112,12 @@ func (c *BotDeleteCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute deletes the bot.
 func (c *BotDeleteCmd) Execute(out io.Writer) error {
-	return c.change(out, "delete", httpapi.BotRequest{Tenant: c.Tenant, Username: c.Username})
+	return c.change(out, "delete", adminapi.BotRequest{Tenant: c.Tenant, Username: c.Username})
 }
 
 // change sends a request about one bot, and prints the result.
 func (f *BotFlags) change(out io.Writer, action string, req any) error {
-	var bot httpapi.BotIdentity
+	var bot adminapi.BotIdentity
 	if err := f.call(context.Background(), http.MethodPost, "/admin/bots/"+action, req, &bot); err != nil {
 		return err
 	}
@@ -144,25 +144,25 @@ func (c *BotListCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute prints all bots, sorted by username.
 func (c *BotListCmd) Execute(out io.Writer) error {
-	all := httpapi.BotPage{Bots: []httpapi.Bot{}}
+	all := adminapi.BotPage{Bots: []adminapi.Bot{}}
 	for more := true; more; more = all.Cursor != "" {
-		var page httpapi.BotPage
-		if err := c.call(context.Background(), http.MethodPost, "/admin/bots", httpapi.BotsRequest{Tenant: c.Tenant, Cursor: all.Cursor}, &page); err != nil {
+		var page adminapi.BotPage
+		if err := c.call(context.Background(), http.MethodPost, "/admin/bots", adminapi.BotsRequest{Tenant: c.Tenant, Cursor: all.Cursor}, &page); err != nil {
 			return err
 		}
 		all.Bots = append(all.Bots, page.Bots...)
 		all.Cursor = page.Cursor
 	}
-	slices.SortFunc(all.Bots, func(a, b httpapi.Bot) int { return strings.Compare(a.UserID, b.UserID) })
+	slices.SortFunc(all.Bots, func(a, b adminapi.Bot) int { return strings.Compare(a.UserID, b.UserID) })
 	if c.JSON {
 		return printJSON(out, all)
 	}
-	return printTable(out, all.Bots, "no bots", "USERNAME\tID\tNAME\tOWNER\tOPTIONS", func(b httpapi.Bot) []string {
+	return printTable(out, all.Bots, "no bots", "USERNAME\tID\tNAME\tOWNER\tOPTIONS", func(b adminapi.Bot) []string {
 		return []string{b.Username, fmt.Sprint(b.ID), b.Name, cmp.Or(b.Owner, "-"), cmp.Or(botOptionNames(b.BotOptions), "-")}
 	})
 }
 
-func botOptionNames(o httpapi.BotOptions) string {
+func botOptionNames(o adminapi.BotOptions) string {
 	var names []string
 	for name, on := range map[string]bool{"reads-messages": o.ReadsMessages, "inline": o.Inline, "insecure-urls": o.InsecureURLs} {
 		if on {

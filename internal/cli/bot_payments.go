@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // maxCredentialBytes limits the input of `kith bot payments`, which is two secrets of up to 255 bytes.
@@ -38,13 +38,13 @@ func (c *BotPaymentsCmd) Run() error { return c.Execute(os.Stdin, os.Stdout, os.
 
 // Execute stores the credentials from in. It prints the provider token to out, and hints to hints.
 func (c *BotPaymentsCmd) Execute(in io.Reader, out, hints io.Writer) (err error) {
-	req := httpapi.BotPaymentsRequest{BotRequest: httpapi.BotRequest{Tenant: c.Tenant, Username: c.Username}}
+	req := adminapi.BotPaymentsRequest{BotRequest: adminapi.BotRequest{Tenant: c.Tenant, Username: c.Username}}
 	if !c.Disconnect {
 		if req.Key, req.WebhookSecret, err = readCredentials(in); err != nil {
 			return err
 		}
 	}
-	var result httpapi.BotPayments
+	var result adminapi.BotPayments
 	switch err = c.call(context.Background(), http.MethodPost, "/admin/bots/payments", req, &result); {
 	case err != nil:
 	case c.JSON:

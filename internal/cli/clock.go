@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // ClockCmd groups the clock commands.
@@ -37,7 +37,7 @@ func (c *ClockShowCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClockShowCmd) Execute(out io.Writer) error {
-	var clock httpapi.Clock
+	var clock adminapi.Clock
 	if err := c.call(context.Background(), http.MethodGet, "/admin/clock", nil, &clock); err != nil {
 		return err
 	}
@@ -63,14 +63,14 @@ func (c *ClockAcceptCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClockAcceptCmd) Execute(out io.Writer) error {
-	var clock httpapi.Clock
+	var clock adminapi.Clock
 	if err := c.call(context.Background(), http.MethodPost, "/admin/clock/accept", struct{}{}, &clock); err != nil {
 		return err
 	}
 	return printClock(out, clock, c.JSON)
 }
 
-func printClock(out io.Writer, clock httpapi.Clock, asJSON bool) error {
+func printClock(out io.Writer, clock adminapi.Clock, asJSON bool) error {
 	if asJSON {
 		return printJSON(out, clock)
 	}

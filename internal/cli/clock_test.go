@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -30,7 +30,7 @@ func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
 	must(t, db.Close())
 
 	s := startServer(t, dir)
-	clock := func(run func(*bytes.Buffer) error) (c httpapi.Clock) {
+	clock := func(run func(*bytes.Buffer) error) (c adminapi.Clock) {
 		t.Helper()
 		var out bytes.Buffer
 		must(t, run(&out))

@@ -13,7 +13,7 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
 )
@@ -37,17 +37,17 @@ type ClusterFlags struct {
 	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-func (f *ClusterFlags) do(req httpapi.ClusterRequest, answer any) error {
+func (f *ClusterFlags) do(req adminapi.ClusterRequest, answer any) error {
 	return f.call(context.Background(), http.MethodPost, "/admin/cluster/do", req, answer)
 }
 
 // change sends req and prints the resulting cluster status.
-func (f *ClusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
+func (f *ClusterFlags) change(out io.Writer, req adminapi.ClusterRequest) error {
 	var s cluster.Status
 	if err := f.do(req, &s); err != nil {
 		return err
 	}
-	if req.Do == httpapi.ClusterRemove && req.Name == s.Node {
+	if req.Do == adminapi.ClusterRemove && req.Name == s.Node {
 		s = cluster.Status{Node: s.Node, Verdict: s.Node + " was removed and is shutting down. Check the status on another node."}
 	}
 	return printCluster(out, s, f.JSON)
@@ -78,9 +78,9 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	if c.Count < 0 || c.Count > maxInviteCount || c.Count > 1 && c.Gateway {
 		return usage(fmt.Sprintf("--count must be from 1 to %d, and one gateway invitation admits any number of gateways", maxInviteCount))
 	}
-	req := httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}
+	req := adminapi.ClusterRequest{Do: adminapi.ClusterInvite, Listen: c.Listen}
 	if c.Gateway {
-		req.Do = httpapi.ClusterInviteGateway
+		req.Do = adminapi.ClusterInviteGateway
 	}
 	var i server.Invitation
 	var commands strings.Builder
@@ -133,7 +133,7 @@ func (c *ClusterRevokeCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterRevokeCmd) Execute(out io.Writer) error {
 	var s cluster.Status
-	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterRevoke, Name: c.ID}, &s); err != nil {
+	if err := c.do(adminapi.ClusterRequest{Do: adminapi.ClusterRevoke, Name: c.ID}, &s); err != nil {
 		return err
 	}
 	if c.JSON {
@@ -158,7 +158,7 @@ func (ClusterLeadCmd) Help() string {
 
 // Run implements `kith cluster lead`.
 func (c *ClusterLeadCmd) Run() error {
-	return c.change(os.Stdout, httpapi.ClusterRequest{Do: httpapi.ClusterLead, Name: c.Name})
+	return c.change(os.Stdout, adminapi.ClusterRequest{Do: adminapi.ClusterLead, Name: c.Name})
 }
 
 // ClusterRemoveCmd removes a node.
@@ -180,7 +180,7 @@ func (c *ClusterRemoveCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterRemoveCmd) Execute(out io.Writer) error {
-	return c.change(out, httpapi.ClusterRequest{Do: httpapi.ClusterRemove, Name: c.Name})
+	return c.change(out, adminapi.ClusterRequest{Do: adminapi.ClusterRemove, Name: c.Name})
 }
 
 // ClusterCheckCmd verifies that all nodes have identical stores.
@@ -199,7 +199,7 @@ func (c *ClusterCheckCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 	var found cluster.ComparisonResult
-	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &found); err != nil {
+	if err := c.do(adminapi.ClusterRequest{Do: adminapi.ClusterCheck}, &found); err != nil {
 		return err
 	}
 	if c.JSON {

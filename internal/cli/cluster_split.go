@@ -4,7 +4,7 @@ import (
 	"io"
 	"os"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // ClusterSplitCmd splits a replica set.
@@ -27,5 +27,5 @@ func (c *ClusterSplitCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterSplitCmd) Execute(out io.Writer) error {
-	return c.change(out, httpapi.ClusterRequest{Do: httpapi.ClusterSplit, Set: c.ID, Onto: c.Onto})
+	return c.change(out, adminapi.ClusterRequest{Do: adminapi.ClusterSplit, Set: c.ID, Onto: c.Onto})
 }

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"os"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // ConsoleCmd prints a link to the console.
@@ -36,10 +36,10 @@ func (c *ConsoleCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ConsoleCmd) Execute(out io.Writer) error {
-	var link httpapi.ConsoleLink
+	var link adminapi.ConsoleLink
 	address, err := c.address()
 	if err == nil {
-		err = c.call(context.Background(), http.MethodPost, "/admin/console", httpapi.ConsoleRequest{Sudo: os.Getenv("SUDO_USER"), SignOut: c.SignOut}, &link)
+		err = c.call(context.Background(), http.MethodPost, "/admin/console", adminapi.ConsoleRequest{Sudo: os.Getenv("SUDO_USER"), SignOut: c.SignOut}, &link)
 	}
 	switch {
 	case err != nil:

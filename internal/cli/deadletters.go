@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // DeadLettersCmd lists and replays dead letters.
@@ -38,14 +38,14 @@ func (c *DeadLettersListCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *DeadLettersListCmd) Execute(out io.Writer) error {
-	var list httpapi.DeadLetters
+	var list adminapi.DeadLetters
 	if err := c.call(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	err := printTable(out, list.Items, "no dead letters", "FAILED AT\tMETHOD\tFROM\tTO\tREASON", func(l httpapi.DeadLetter) []string {
+	err := printTable(out, list.Items, "no dead letters", "FAILED AT\tMETHOD\tFROM\tTO\tREASON", func(l adminapi.DeadLetter) []string {
 		return []string{localTime(l.ParkedAt, "waiting"), l.Method, l.From, strings.ToLower(l.To), printable(l.Reason)}
 	})
 	if more := list.Total - len(list.Items); more > 0 && err == nil {
@@ -72,7 +72,7 @@ func (c *DeadLettersReplayCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
-	var done httpapi.ReplayResult
+	var done adminapi.ReplayResult
 	if err := c.call(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {
 		return err
 	}

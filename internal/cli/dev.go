@@ -13,7 +13,7 @@ import (
 	"slices"
 	"syscall"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/demo"
 	"kith.example/internal/demo/replay"
@@ -200,8 +200,8 @@ func townOf(n *server.Node, pace float64) demo.Config {
 		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
 		Token: townTokens(n),
 		MakeStaff: func(user string) error {
-			req := httpapi.ChangeStaffRequest{User: user, Add: allStaffRoles}
-			return callSocket(n.OperatorSocket.Addr().String(), "/admin/staff/change", req, &httpapi.StaffMember{})
+			req := adminapi.ChangeStaffRequest{User: user, Add: allStaffRoles}
+			return callSocket(n.OperatorSocket.Addr().String(), "/admin/staff/change", req, &adminapi.StaffMember{})
 		},
 		CallAdmin: func(path string, body any) error {
 			return callSocket(n.OperatorSocket.Addr().String(), path, body, new(any))

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/demo"
 	"kith.example/internal/service/signin"
@@ -123,15 +123,15 @@ func signInAddress(url string) string { return strings.Replace(url, "//127.0.0.1
 func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error) {
 	for i := range len(d.nodes) {
 		var args []string
-		var invitation httpapi.Invitation
+		var invitation adminapi.Invitation
 		switch first := (ClusterFlags{AdminFlags: d.adminFlags(0)}); {
 		case i == d.nodeCount:
-			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway}, &invitation); err != nil {
+			if err := first.do(adminapi.ClusterRequest{Do: adminapi.ClusterInviteGateway}, &invitation); err != nil {
 				return nil, err
 			}
 			d.gatewayJoin = invitation.Join
 		case i > 0 && i < d.nodeCount:
-			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: "127.0.0.1:0"}, &invitation); err != nil {
+			if err := first.do(adminapi.ClusterRequest{Do: adminapi.ClusterInvite, Listen: "127.0.0.1:0"}, &invitation); err != nil {
 				return nil, err
 			}
 			args = []string{"KITH_CLUSTER__LISTEN=127.0.0.1:0", "KITH_CLUSTER__JOIN=" + invitation.Join}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 const (
@@ -71,7 +71,7 @@ func (d *devCluster) split(ctx context.Context) error {
 	if err := awaitSetup(ctx, healthy); err != nil {
 		return err
 	}
-	req := httpapi.ClusterRequest{Do: httpapi.ClusterSplit}
+	req := adminapi.ClusterRequest{Do: adminapi.ClusterSplit}
 	for _, n := range d.pollStatus(ctx).Nodes {
 		if n.Role == "learner" {
 			req.Onto = append(req.Onto, n.Name)

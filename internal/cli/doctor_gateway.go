@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"slices"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 	"kith.example/internal/doctor"
 )
@@ -98,6 +98,6 @@ func readinessChecks(ctx context.Context, address string) (map[string]string, er
 	}
 	defer resp.Body.Close()
 	var health struct{ Checks map[string]string }
-	err = json.NewDecoder(io.LimitReader(resp.Body, httpapi.MaxAdminBytes)).Decode(&health)
+	err = json.NewDecoder(io.LimitReader(resp.Body, adminapi.MaxAdminBytes)).Decode(&health)
 	return health.Checks, err
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/storage/keyring"
 )
 
@@ -45,7 +45,7 @@ func (c *EncryptionStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *EncryptionStatusCmd) Execute(out io.Writer) error {
-	status, err := c.request("", httpapi.EncryptionRequest{Probe: true, CountFiles: true})
+	status, err := c.request("", adminapi.EncryptionRequest{Probe: true, CountFiles: true})
 	if err == nil {
 		err = c.print(out, "", status)
 	}
@@ -84,7 +84,7 @@ func (c *EncryptionRotateCmd) Execute(out io.Writer) error {
 		}
 		shown.show("re-encrypting: %s left", sizeText(remaining))
 		time.Sleep(rotationPoll)
-		status, err = c.request("", httpapi.EncryptionRequest{})
+		status, err = c.request("", adminapi.EncryptionRequest{})
 	}
 	shown.clear()
 	if err != nil {
@@ -145,13 +145,13 @@ func (c *EncryptionKeygenCmd) Execute(out io.Writer) error {
 	return err
 }
 
-func (f *EncryptionFlags) request(path string, body any) (status httpapi.EncryptionStatus, err error) {
+func (f *EncryptionFlags) request(path string, body any) (status adminapi.EncryptionStatus, err error) {
 	err = f.call(context.Background(), http.MethodPost, "/admin/encryption"+path, body, &status)
 	return status, err
 }
 
 // print writes the status, after a headline if there is one.
-func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.EncryptionStatus) error {
+func (f *EncryptionFlags) print(out io.Writer, headline string, s adminapi.EncryptionStatus) error {
 	if f.JSON {
 		return printJSON(out, s)
 	}
@@ -164,7 +164,7 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 	}
 	fmt.Fprintf(out, "\nKey holders: %d available, %d required\n", s.Available, s.Threshold)
 	var warnings []string
-	holdersErr := printTable(out, s.Holders, "", "NAME\tSTATUS\tTYPE\tLOCATION", func(h httpapi.KeyHolder) []string {
+	holdersErr := printTable(out, s.Holders, "", "NAME\tSTATUS\tTYPE\tLOCATION", func(h adminapi.KeyHolder) []string {
 		state := "available"
 		if h.IsFailing() {
 			state = "unavailable"
@@ -178,7 +178,7 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 		return []string{h.Name, state, h.Type, h.Location}
 	})
 	fmt.Fprintln(out)
-	keysErr := printTable(out, s.Keys, "", "DATA KEY\tSTATUS\tSTORE\tSEARCH INDEX\tRAFT LOG", func(k httpapi.DataKey) []string {
+	keysErr := printTable(out, s.Keys, "", "DATA KEY\tSTATUS\tSTORE\tSEARCH INDEX\tRAFT LOG", func(k adminapi.DataKey) []string {
 		state := "active"
 		if !k.Active {
 			state = "being replaced"

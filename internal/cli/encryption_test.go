@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
 	"kith.example/internal/server/servertest"
@@ -121,7 +121,7 @@ func TestEncryptionStatus_ReportsLostHolders(t *testing.T) {
 	must(t, os.Remove(filepath.Join(dir, "b")))
 	servertest.WantError(t, "status with one holder", status.Execute(io.Discard), "do not restart")
 	wantText(t, fmt.Sprint(s.Notices()), "Too few key holders", "“b” is unavailable")
-	resp, err := httpapi.OperatorClient("").Get("http://" + status.Addr + "/metrics")
+	resp, err := adminapi.OperatorClient("").Get("http://" + status.Addr + "/metrics")
 	must(t, err)
 	wantText(t, servertest.ReadResponse(t, resp).Text, `holder_up{holder="a"} 1`, `holder_up{holder="b"} 0`, "spare_holders -1")
 }
@@ -232,7 +232,7 @@ func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
 			var sent struct{ Seq uint64 }
 			must(t, json.Unmarshal(reply, &sent))
 			want[sent.Seq] = text
-			status, err := p.request("", httpapi.EncryptionRequest{})
+			status, err := p.request("", adminapi.EncryptionRequest{})
 			must(t, err)
 			old := status.Keys[1]
 			return !halfway || old.Store == 0 || old.Index == 0
@@ -242,7 +242,7 @@ func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
 	}
 	p := startKillable(t, s.Dir, servertest.ConfigFile(t, ""))
 	servertest.Eventually(t, "the rotation finishes by itself", func() bool {
-		status, err := p.request("", httpapi.EncryptionRequest{})
+		status, err := p.request("", adminapi.EncryptionRequest{})
 		must(t, err)
 		return len(status.Keys) == 1 && status.Keys[0].ID != original.String()
 	})

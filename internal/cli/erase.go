@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 )
 
@@ -58,8 +58,8 @@ func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 			return err
 		}
 	}
-	var done httpapi.EraseResult
-	if err := c.call(context.Background(), http.MethodPost, "/admin/erase", httpapi.EraseRequest{Tenant: tenant, User: c.User}, &done); err != nil {
+	var done adminapi.EraseResult
+	if err := c.call(context.Background(), http.MethodPost, "/admin/erase", adminapi.EraseRequest{Tenant: tenant, User: c.User}, &done); err != nil {
 		return err
 	}
 	if c.JSON {

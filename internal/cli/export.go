@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
 )
@@ -58,7 +58,7 @@ func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	resp, err := c.send(context.Background(), http.MethodPost, "/admin/export", httpapi.ExportRequest{
+	resp, err := c.send(context.Background(), http.MethodPost, "/admin/export", adminapi.ExportRequest{
 		User: c.User, Tenant: tenant, Language: c.Language, Silent: c.Silent,
 	})
 	if err != nil {

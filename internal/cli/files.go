@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/service/files"
 )
 
@@ -65,7 +65,7 @@ func (c *FilesCheckCmd) Execute(out io.Writer) error {
 		context.Background(),
 		http.MethodPost,
 		"/admin/files/check",
-		httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read, Encrypt: c.Encrypt},
+		adminapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read, Encrypt: c.Encrypt},
 		&done,
 	)
 	switch {

@@ -18,12 +18,13 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/client/transport"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/chatexport"
 	"kith.example/internal/config"
 	"kith.example/internal/importer"
+	"kith.example/sdk/go/transport"
 )
 
 // ImportCmd imports chat history from another service.
@@ -255,14 +256,14 @@ func (c *ImportCmd) connect(opts *importer.Options, status io.Writer) (revoke fu
 			cfg.DataDir, config.EnvToken)
 	}
 	name := "kith-import-" + strings.ToLower(rand.Text()[:6])
-	create := httpapi.KeysRequest{Tenant: c.Tenant, Create: name, Scopes: []string{"write", "users"}, Seconds: uint32(importKeyTTL.Seconds())}
-	var created httpapi.Keys
+	create := adminapi.KeysRequest{Tenant: c.Tenant, Create: name, Scopes: []string{"write", "users"}, Seconds: uint32(importKeyTTL.Seconds())}
+	var created adminapi.Keys
 	if err := callSocket(socket, "/admin/keys", create, &created); err != nil {
 		return nil, fmt.Errorf("create a server key: %w", err)
 	}
 	opts.Key = created.Key
 	return func() {
-		if err := callSocket(socket, "/admin/keys", httpapi.KeysRequest{Tenant: c.Tenant, Revoke: name}, new(httpapi.Keys)); err != nil {
+		if err := callSocket(socket, "/admin/keys", adminapi.KeysRequest{Tenant: c.Tenant, Revoke: name}, new(adminapi.Keys)); err != nil {
 			fmt.Fprintf(status, "kith: the temporary key %s was not revoked, and expires within a day: %v\n", name, err)
 		}
 	}, nil

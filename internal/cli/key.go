@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 )
 
@@ -72,7 +72,7 @@ func (KeyCreateCmd) Help() string {
 
 // Run implements `kith key create`.
 func (c *KeyCreateCmd) Run() error {
-	return c.Execute(os.Stdout, httpapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
+	return c.Execute(os.Stdout, adminapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
 }
 
 // KeyListCmd lists keys.
@@ -87,7 +87,7 @@ func (KeyListCmd) Help() string {
 }
 
 // Run implements `kith key list`.
-func (c *KeyListCmd) Run() error { return c.Execute(os.Stdout, httpapi.KeysRequest{}, "") }
+func (c *KeyListCmd) Run() error { return c.Execute(os.Stdout, adminapi.KeysRequest{}, "") }
 
 // KeyRevokeCmd revokes a key.
 type KeyRevokeCmd struct {
@@ -107,18 +107,18 @@ func (KeyRevokeCmd) Help() string {
 
 // Run implements `kith key revoke`.
 func (c *KeyRevokeCmd) Run() error {
-	return c.Execute(os.Stdout, httpapi.KeysRequest{Revoke: c.Name}, c.After)
+	return c.Execute(os.Stdout, adminapi.KeysRequest{Revoke: c.Name}, c.After)
 }
 
 // Execute sends a request about keys and prints the result. span is the value of --ttl or --after.
-func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) error {
+func (f *KeyFlags) Execute(out io.Writer, req adminapi.KeysRequest, span string) error {
 	life, ok := config.ParseDuration(span)
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
 		return usage(span + " is not a valid duration; use a value such as 30m, 24h or 90d")
 	}
 	req.Tenant = f.Tenant
 	req.Seconds = uint32(life.Seconds())
-	var all httpapi.Keys
+	var all adminapi.Keys
 	switch err := f.call(context.Background(), http.MethodPost, "/admin/keys", req, &all); {
 	case err != nil:
 		return err
@@ -128,7 +128,7 @@ func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) 
 		_, err := fmt.Fprintln(out, all.Key)
 		return err
 	}
-	return printTable(out, all.Keys, "no server keys", "NAME\tSCOPES\tFROM\tCREATED\tEXPIRES", func(k httpapi.Key) []string {
+	return printTable(out, all.Keys, "no server keys", "NAME\tSCOPES\tFROM\tCREATED\tEXPIRES", func(k adminapi.Key) []string {
 		return []string{k.Name, strings.Join(k.Scopes, ","), cmp.Or(strings.Join(k.From, ","), "anywhere"), localTime(k.Created, ""), localTime(k.Until, "-")}
 	})
 }

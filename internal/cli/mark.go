@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"os"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // MarkCmd sets or removes the badge next to a user's name.
@@ -33,8 +33,8 @@ func (c *MarkCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *MarkCmd) Execute(out io.Writer) error {
-	var done httpapi.MarkResult
-	req := httpapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}
+	var done adminapi.MarkResult
+	req := adminapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}
 	if err := c.call(context.Background(), http.MethodPost, "/admin/mark", req, &done); err != nil {
 		return err
 	}

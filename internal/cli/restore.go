@@ -17,8 +17,8 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/backup"
 	"kith.example/internal/datadir"
 	"kith.example/storage"
@@ -102,8 +102,8 @@ type restoreReport struct {
 	DataDir  string `json:"data_dir"`
 	Verified bool   `json:"verified"`
 	storage.CopyProgress
-	Objects httpapi.BackupFiles `json:"objects"`
-	Log     *logReport          `json:"log,omitempty"`
+	Objects adminapi.BackupFiles `json:"objects"`
+	Log     *logReport           `json:"log,omitempty"`
 }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
@@ -288,7 +288,7 @@ func (c *RestoreCmd) restoreRevocations(keys *keyring.Keyring) error {
 
 // howToStart returns the end of the summary line: the restored file count and the command that starts the
 // server.
-func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
+func (c *RestoreCmd) howToStart(objects adminapi.BackupFiles) (text string) {
 	if objects.Objects > 0 {
 		text = fmt.Sprintf(" and %s (%s)", uploadedFiles(objects.Objects), humanize.IBytes(uint64(objects.Bytes)))
 	}
@@ -379,7 +379,7 @@ func (c *RestoreCmd) restoreKeys(from string, plan *keyPlan, terminal io.Writer)
 }
 
 // restoreFiles copies the uploaded files that belong to store.
-func (c *RestoreCmd) restoreFiles(store string, terminal io.Writer) (done httpapi.BackupFiles, err error) {
+func (c *RestoreCmd) restoreFiles(store string, terminal io.Writer) (done adminapi.BackupFiles, err error) {
 	from, err := objectsBeside(store, c.FilesFrom)
 	if err != nil {
 		return done, err
@@ -462,11 +462,11 @@ type salvageReport struct {
 	DataDir string   `json:"data_dir"`
 	Lost    []string `json:"lost"` // descriptions of what could not be read
 	storage.SalvageProgress
-	Objects httpapi.BackupFiles `json:"objects"`
+	Objects adminapi.BackupFiles `json:"objects"`
 }
 
 // salvage restores the readable parts of a damaged store and reports what was lost.
-func (c *RestoreCmd) salvage(from, to storage.Location, objects httpapi.BackupFiles, out, terminal io.Writer) error {
+func (c *RestoreCmd) salvage(from, to storage.Location, objects adminapi.BackupFiles, out, terminal io.Writer) error {
 	far := &progress{out: terminal}
 	result := salvageReport{From: c.Src, DataDir: c.Dest, Lost: []string{}, Objects: objects}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }

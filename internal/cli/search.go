@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // SearchCmd groups the search index commands.
@@ -36,7 +36,7 @@ func (c *SearchStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *SearchStatusCmd) Execute(out io.Writer) error {
-	var index httpapi.SearchIndex
+	var index adminapi.SearchIndex
 	if err := c.call(context.Background(), http.MethodGet, "/admin/search", nil, &index); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (c *SearchRebuildCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *SearchRebuildCmd) Execute(out io.Writer) error {
-	var index httpapi.SearchIndex
+	var index adminapi.SearchIndex
 	shown := &progress{out: os.Stderr}
 	began := time.Now()
 	err := c.call(context.Background(), http.MethodPost, "/admin/search/rebuild", struct{}{}, &index)
@@ -85,7 +85,7 @@ func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 // usualLag is the normal indexing delay on an active server, which is reported as up to date.
 const usualLag = 3 * time.Second
 
-func printIndex(out io.Writer, index httpapi.SearchIndex, asJSON bool) error {
+func printIndex(out io.Writer, index adminapi.SearchIndex, asJSON bool) error {
 	if asJSON {
 		return printJSON(out, index)
 	}

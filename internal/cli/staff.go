@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 var allStaffRoles = []string{"support", "moderator", "privacy", "auditor", "admin"}
@@ -66,7 +66,7 @@ func (c *StaffAddCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *StaffAddCmd) Execute(out io.Writer) error {
-	return c.change(out, httpapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Add: c.Roles})
+	return c.change(out, adminapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Add: c.Roles})
 }
 
 // StaffRemoveCmd removes roles.
@@ -91,11 +91,11 @@ func (c *StaffRemoveCmd) Execute(out io.Writer) error {
 	if len(roles) == 0 {
 		roles = allStaffRoles
 	}
-	return c.change(out, httpapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Remove: roles})
+	return c.change(out, adminapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Remove: roles})
 }
 
-func (f *StaffFlags) change(out io.Writer, req httpapi.ChangeStaffRequest) error {
-	var member httpapi.StaffMember
+func (f *StaffFlags) change(out io.Writer, req adminapi.ChangeStaffRequest) error {
+	var member adminapi.StaffMember
 	if err := f.call(context.Background(), http.MethodPost, "/admin/staff/change", req, &member); err != nil {
 		return err
 	}
@@ -127,14 +127,14 @@ func (c *StaffListCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *StaffListCmd) Execute(out io.Writer) error {
-	var staff httpapi.Staff
-	if err := c.call(context.Background(), http.MethodPost, "/admin/staff", httpapi.TenantRequest{Tenant: c.Tenant}, &staff); err != nil {
+	var staff adminapi.Staff
+	if err := c.call(context.Background(), http.MethodPost, "/admin/staff", adminapi.TenantRequest{Tenant: c.Tenant}, &staff); err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(out, staff)
 	}
-	return printTable(out, staff.Members, "no staff; add the first with: kith staff add USER admin", "USER\tROLES", func(m httpapi.StaffMember) []string {
+	return printTable(out, staff.Members, "no staff; add the first with: kith staff add USER admin", "USER\tROLES", func(m adminapi.StaffMember) []string {
 		return []string{printable(m.User), strings.Join(m.Roles, ", ")}
 	})
 }

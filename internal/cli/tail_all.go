@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 const (
@@ -28,11 +28,11 @@ const (
 // watch prints events from all conversations until ctx is done.
 func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 	admin := AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr}
-	req := httpapi.TailRequest{Who: rand.Text(), Tenant: c.Tenant, Reason: c.Content, Sudo: os.Getenv("SUDO_USER")}
+	req := adminapi.TailRequest{Who: rand.Text(), Tenant: c.Tenant, Reason: c.Content, Sudo: os.Getenv("SUDO_USER")}
 	w := tailAllPrinter{out: out, colours: paletteFor(out), json: c.JSON}
 	note := func(sentence string) { fmt.Fprintln(notes, "kith:", sentence) }
 	for lost := false; ; {
-		var news httpapi.TailResult
+		var news adminapi.TailResult
 		err := admin.call(ctx, http.MethodPost, "/admin/tail", req, &news)
 		wait := watchEvery
 		switch {
@@ -90,7 +90,7 @@ type tailRecord struct {
 }
 
 // print prints a batch of events. It ignores EPIPE, which is normal when piping to head.
-func (p *tailAllPrinter) print(news httpapi.TailResult) error {
+func (p *tailAllPrinter) print(news adminapi.TailResult) error {
 	for _, e := range news.Events {
 		event, err := parseEvent(e.Event)
 		if err != nil {
@@ -111,7 +111,7 @@ func (p *tailAllPrinter) print(news httpapi.TailResult) error {
 }
 
 // line formats an event as a line of text, colored by conversation.
-func (p *tailAllPrinter) line(of httpapi.TailEvent, e *tailEvent, tenants bool) string {
+func (p *tailAllPrinter) line(of adminapi.TailEvent, e *tailEvent, tenants bool) string {
 	where := fmt.Sprint("c:", of.ConversationID)
 	if tenants {
 		where = of.Tenant + " " + where

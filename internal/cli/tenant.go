@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 )
 
@@ -81,7 +81,7 @@ func (c *TenantCreateCmd) Execute(out io.Writer) error {
 	if _, ok := cfg.Tenants[c.Name]; ok && config.IsSet("tenants", c.configFlags(), os.Environ()) {
 		return codedError{fmt.Errorf("the tenant %s already exists in the configuration file; choose another name", c.Name), exitRefused}
 	}
-	return c.issue(out, "create", httpapi.CreateTenantRequest{Tenant: c.Name, Org: c.Org, App: c.App, Profile: c.Profile, Plan: c.Plan})
+	return c.issue(out, "create", adminapi.CreateTenantRequest{Tenant: c.Name, Org: c.Org, App: c.App, Profile: c.Profile, Plan: c.Plan})
 }
 
 // TenantListCmd lists tenants.
@@ -102,10 +102,10 @@ func (c *TenantListCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *TenantListCmd) Execute(out io.Writer) error {
-	var all httpapi.Tenants
+	var all adminapi.Tenants
 	for more := true; more; more = all.Next != "" {
-		var page httpapi.Tenants
-		if err := c.call(context.Background(), http.MethodPost, "/admin/tenants", httpapi.TenantsRequest{After: all.Next}, &page); err != nil {
+		var page adminapi.Tenants
+		if err := c.call(context.Background(), http.MethodPost, "/admin/tenants", adminapi.TenantsRequest{After: all.Next}, &page); err != nil {
 			return err
 		}
 		page.Tenants = append(all.Tenants, page.Tenants...)
@@ -114,7 +114,7 @@ func (c *TenantListCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, all)
 	}
-	return printTable(out, all.Tenants, "no tenants", "NAME\tSOURCE\tPROFILE\tPLAN\tAPP KEY\tCREATED\tSTATE", func(t httpapi.Tenant) []string {
+	return printTable(out, all.Tenants, "no tenants", "NAME\tSOURCE\tPROFILE\tPLAN\tAPP KEY\tCREATED\tSTATE", func(t adminapi.Tenant) []string {
 		return []string{t.Tenant, t.Source, t.Profile, cmp.Or(t.Plan, "-"), cmp.Or(t.AppKey, "-"), localTime(t.Created, "-"), tenantState(t)}
 	})
 }
@@ -145,7 +145,7 @@ func (c *TenantSetCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *TenantSetCmd) Execute(out io.Writer) error {
-	req := httpapi.SetTenantRequest{Tenant: c.Name, Settings: map[string]string{}}
+	req := adminapi.SetTenantRequest{Tenant: c.Name, Settings: map[string]string{}}
 	size := 0
 	for i, pair := range c.Settings {
 		key, value, ok := strings.Cut(pair, "=")
@@ -168,7 +168,7 @@ func (c *TenantSetCmd) Execute(out io.Writer) error {
 	if size > config.MaxStoredSettingsBytes {
 		return usage(fmt.Sprintf("the settings are %d bytes long; the limit is %d", size, config.MaxStoredSettingsBytes))
 	}
-	return c.change(out, "set", req, func(httpapi.Tenant) string { return "updated" })
+	return c.change(out, "set", req, func(adminapi.Tenant) string { return "updated" })
 }
 
 // TenantSecretCmd replaces a tenant's client secret.
@@ -198,7 +198,7 @@ func (c *TenantSecretCmd) Execute(out io.Writer) error {
 	if !ok || grace > math.MaxUint32*time.Second {
 		return usage(c.After + " is not a valid duration; use a value such as 30m, 24h or 90d")
 	}
-	return c.issue(out, "secret", httpapi.TenantSecretRequest{Tenant: c.Name, Seconds: uint32(math.Ceil(grace.Seconds()))})
+	return c.issue(out, "secret", adminapi.TenantSecretRequest{Tenant: c.Name, Seconds: uint32(math.Ceil(grace.Seconds()))})
 }
 
 // TenantSuspendCmd suspends a tenant.
@@ -218,7 +218,7 @@ func (c *TenantSuspendCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *TenantSuspendCmd) Execute(out io.Writer) error {
-	return c.change(out, "suspend", httpapi.TenantRequest{Tenant: c.Name}, tenantState)
+	return c.change(out, "suspend", adminapi.TenantRequest{Tenant: c.Name}, tenantState)
 }
 
 // TenantResumeCmd ends a tenant's suspension.
@@ -238,7 +238,7 @@ func (c *TenantResumeCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *TenantResumeCmd) Execute(out io.Writer) error {
-	return c.change(out, "resume", httpapi.TenantRequest{Tenant: c.Name}, tenantState)
+	return c.change(out, "resume", adminapi.TenantRequest{Tenant: c.Name}, tenantState)
 }
 
 // TenantDeleteCmd deletes a tenant.
@@ -267,12 +267,12 @@ func (c *TenantDeleteCmd) Execute(out io.Writer) error {
 	if !c.Yes {
 		return usage(fmt.Sprintf("this permanently deletes %s with all its users, messages and files; add --yes to confirm", printable(c.Name)))
 	}
-	return c.change(out, "delete", httpapi.TenantRequest{Tenant: c.Name}, tenantState)
+	return c.change(out, "delete", adminapi.TenantRequest{Tenant: c.Name}, tenantState)
 }
 
 // issue sends a request that returns credentials, and prints them.
 func (f *TenantFlags) issue(out io.Writer, action string, req any) error {
-	var c httpapi.TenantCredentials
+	var c adminapi.TenantCredentials
 	if err := f.call(context.Background(), http.MethodPost, "/admin/tenants/"+action, req, &c); err != nil {
 		return err
 	}
@@ -286,8 +286,8 @@ func (f *TenantFlags) issue(out io.Writer, action string, req any) error {
 }
 
 // change sends a request that returns a tenant, and prints the result.
-func (f *TenantFlags) change(out io.Writer, action string, req any, result func(httpapi.Tenant) string) error {
-	var t httpapi.Tenant
+func (f *TenantFlags) change(out io.Writer, action string, req any, result func(adminapi.Tenant) string) error {
+	var t adminapi.Tenant
 	if err := f.call(context.Background(), http.MethodPost, "/admin/tenants/"+action, req, &t); err != nil {
 		return err
 	}
@@ -298,7 +298,7 @@ func (f *TenantFlags) change(out io.Writer, action string, req any, result func(
 	return err
 }
 
-func tenantState(t httpapi.Tenant) string {
+func tenantState(t adminapi.Tenant) string {
 	state := t.State
 	if !t.DeleteAt.IsZero() {
 		state += " (deletion on " + t.DeleteAt.Local().Format(time.DateOnly) + ")"

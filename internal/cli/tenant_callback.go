@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 )
 
@@ -64,7 +64,7 @@ func (c *CallbackAddCmd) Execute(out io.Writer) error {
 	if !ok || c.Timeout != "" && timeout < time.Millisecond {
 		return usage(c.Timeout + " is not a valid timeout; use a value such as 200ms or 2s")
 	}
-	req := httpapi.AddCallbackRequest{
+	req := adminapi.AddCallbackRequest{
 		Tenant:       c.Name,
 		Kind:         c.Kind,
 		URL:          c.Endpoint,
@@ -73,7 +73,7 @@ func (c *CallbackAddCmd) Execute(out io.Writer) error {
 		Offline:      c.Offline,
 		InsecureURLs: c.InsecureURLs,
 	}
-	var added httpapi.CallbackCredentials
+	var added adminapi.CallbackCredentials
 	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/callbacks/add", req, &added); err != nil {
 		return err
 	}
@@ -101,14 +101,14 @@ func (c *CallbackListCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *CallbackListCmd) Execute(out io.Writer) error {
-	var list httpapi.Callbacks
-	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/callbacks", httpapi.TenantRequest{Tenant: c.Name}, &list); err != nil {
+	var list adminapi.Callbacks
+	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/callbacks", adminapi.TenantRequest{Tenant: c.Name}, &list); err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	return printTable(out, list.Callbacks, "no callbacks", "ID\tKIND\tURL\tTIMEOUT\tON FAILURE\tPENDING\tLAST RESULT", func(c httpapi.Callback) []string {
+	return printTable(out, list.Callbacks, "no callbacks", "ID\tKIND\tURL\tTIMEOUT\tON FAILURE\tPENDING\tLAST RESULT", func(c adminapi.Callback) []string {
 		last := "-"
 		timeout := time.Duration(c.TimeoutMs) * time.Millisecond
 		if len(c.Deliveries) > 0 {
@@ -136,7 +136,7 @@ func (c *CallbackRemoveCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *CallbackRemoveCmd) Execute(out io.Writer) error {
-	req := httpapi.CallbackRequest{Tenant: c.Name, ID: c.ID}
+	req := adminapi.CallbackRequest{Tenant: c.Name, ID: c.ID}
 	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/callbacks/remove", req, &struct{}{}); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // TenantUsageCmd shows a tenant's quotas and daily usage.
@@ -38,8 +38,8 @@ func (c *TenantUsageCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *TenantUsageCmd) Execute(out io.Writer) error {
-	var u httpapi.TenantUsage
-	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/usage", httpapi.TenantUsageRequest{Tenant: c.Name, Days: c.Days}, &u); err != nil {
+	var u adminapi.TenantUsage
+	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/usage", adminapi.TenantUsageRequest{Tenant: c.Name, Days: c.Days}, &u); err != nil {
 		return err
 	}
 	if c.JSON {
@@ -51,7 +51,7 @@ func (c *TenantUsageCmd) Execute(out io.Writer) error {
 	}
 	fmt.Fprintln(out)
 	const head = "DATE\tMESSAGES\tREQUESTS\tWRITTEN\tPEAK CONNECTIONS\tACTIVE USERS\tREJECTED"
-	return printTable(out, slices.DeleteFunc(u.Days, httpapi.UsageDay.IsIdle), "no usage in this period", head, func(d httpapi.UsageDay) []string {
+	return printTable(out, slices.DeleteFunc(u.Days, adminapi.UsageDay.IsIdle), "no usage in this period", head, func(d adminapi.UsageDay) []string {
 		return []string{
 			d.Date,
 			commas(d.Messages),
@@ -64,7 +64,7 @@ func (c *TenantUsageCmd) Execute(out io.Writer) error {
 	})
 }
 
-func quotaRow(q httpapi.Quota) []string {
+func quotaRow(q adminapi.Quota) []string {
 	format := commas
 	state := "ok"
 	if strings.HasSuffix(q.Name, "_bytes") {

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 	"kith.example/storage/keyring"
 )
@@ -94,7 +94,7 @@ func (c *TokenCmd) audit(cfg config.Config, signed signedToken) error {
 	if !running {
 		return errNotAudited
 	}
-	if err := callSocket(socket, "/admin/audit/token", httpapi.TokenRequest{Tenant: signed.Tenant, User: c.User}, new(any)); err != nil {
+	if err := callSocket(socket, "/admin/audit/token", adminapi.TokenRequest{Tenant: signed.Tenant, User: c.User}, new(any)); err != nil {
 		return fmt.Errorf("record the token in the audit log: %w", err)
 	}
 	return nil
@@ -103,7 +103,7 @@ func (c *TokenCmd) audit(cfg config.Config, signed signedToken) error {
 // runningSocket returns the path of the operator socket, and whether a server listens on it.
 func runningSocket(cfg config.Config) (socket string, running bool) {
 	socket, err := cfg.OperatorSocket()
-	return socket, err == nil && httpapi.CheckSocket(socket) == nil
+	return socket, err == nil && adminapi.CheckSocket(socket) == nil
 }
 
 // signerUnlockTimeout limits the wait for key holders if a running server can sign instead.
@@ -131,7 +131,7 @@ func newSigner(cfg config.Config) signer {
 	})}
 }
 
-// A signedToken is like httpapi.Token, and records who signed it.
+// A signedToken is like adminapi.Token, and records who signed it.
 type signedToken struct {
 	Token string `json:"token"`
 	auth.Claims
@@ -165,7 +165,7 @@ func (s signer) sign(c *TokenCmd, now time.Time) (signed signedToken, err error)
 	if !ok || ttl < time.Second {
 		return signed, fmt.Errorf("--ttl is %q; it must be a duration of at least 1s, such as 30m, 24h or 7d", c.TTL)
 	}
-	req := httpapi.TokenRequest{Tenant: c.Tenant, User: c.User, Device: c.Device, Seconds: int64(ttl.Seconds())}
+	req := adminapi.TokenRequest{Tenant: c.Tenant, User: c.User, Device: c.Device, Seconds: int64(ttl.Seconds())}
 	if _, unknown := s.cfg.TenantNamed(c.Tenant); unknown != nil && c.Tenant != "" {
 		return s.askServer(req, fmt.Errorf("%w; for a stored tenant", unknown))
 	}
@@ -184,7 +184,7 @@ func (s signer) sign(c *TokenCmd, now time.Time) (signed signedToken, err error)
 }
 
 // askServer lets the running server sign. reason begins the error if no server is running.
-func (s signer) askServer(req httpapi.TokenRequest, reason error) (signedToken, error) {
+func (s signer) askServer(req adminapi.TokenRequest, reason error) (signedToken, error) {
 	signed := signedToken{byServer: true}
 	socket, running := runningSocket(s.cfg)
 	if !running {

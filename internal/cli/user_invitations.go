@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // UserInviteCmd creates a one-time invitation.
@@ -30,8 +30,8 @@ func (c *UserInviteCmd) Execute(out io.Writer) error {
 	if c.Days == 0 {
 		return usage("--days must be at least 1")
 	}
-	var invitation httpapi.OneTimeInvitation
-	if err := c.post("invitations/create", httpapi.CreateInvitationRequest{Tenant: c.Tenant, Roles: c.Roles, Days: c.Days}, &invitation); err != nil {
+	var invitation adminapi.OneTimeInvitation
+	if err := c.post("invitations/create", adminapi.CreateInvitationRequest{Tenant: c.Tenant, Roles: c.Roles, Days: c.Days}, &invitation); err != nil {
 		return err
 	}
 	if c.JSON {
@@ -59,14 +59,14 @@ func (c *UserInvitationsCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *UserInvitationsCmd) Execute(out io.Writer) error {
-	var list httpapi.Invitations
-	if err := c.post("invitations", httpapi.TenantRequest{Tenant: c.Tenant}, &list); err != nil {
+	var list adminapi.Invitations
+	if err := c.post("invitations", adminapi.TenantRequest{Tenant: c.Tenant}, &list); err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	return printTable(out, list.Invitations, "no pending invitations", "ID\tROLES\tCREATED\tEXPIRES", func(i httpapi.OneTimeInvitation) []string {
+	return printTable(out, list.Invitations, "no pending invitations", "ID\tROLES\tCREATED\tEXPIRES", func(i adminapi.OneTimeInvitation) []string {
 		return []string{i.ID, cell(strings.Join(i.Roles, ", ")), localTime(i.CreatedAt, "-"), localTime(i.ExpiresAt, "-")}
 	})
 }
@@ -88,7 +88,7 @@ func (c *UserRevokeInvitationCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *UserRevokeInvitationCmd) Execute(out io.Writer) error {
-	if err := c.post("invitations/revoke", httpapi.RevokeInvitationRequest{Tenant: c.Tenant, ID: c.ID}, new(any)); err != nil {
+	if err := c.post("invitations/revoke", adminapi.RevokeInvitationRequest{Tenant: c.Tenant, ID: c.ID}, new(any)); err != nil {
 		return err
 	}
 	if c.JSON {

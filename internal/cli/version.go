@@ -6,7 +6,7 @@ import (
 	"os"
 	"runtime"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server"
 	"kith.example/storage"
 )
@@ -24,10 +24,10 @@ func (c *VersionCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *VersionCmd) Execute(out io.Writer) error {
-	build := httpapi.ThisBuild(server.Version)
+	build := adminapi.ThisBuild(server.Version)
 	if c.JSON {
 		return printJSON(out, struct {
-			httpapi.Build
+			adminapi.Build
 			StorageFormat int    `json:"storage_format"`
 			OS            string `json:"os"`
 			Arch          string `json:"arch"`

@@ -6,6 +6,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/service/apps"
 )
@@ -39,7 +40,7 @@ func (o Operator) appAdmin() apps.Admin {
 	}
 }
 
-func (o Operator) findApp(app *pb.DeveloperApp) (*httpapi.Tenant, error) {
+func (o Operator) findApp(app *pb.DeveloperApp) (*adminapi.Tenant, error) {
 	rows, err := o.tenantRows(&pb.ListTenantsRequest{Prefix: app.Tenant, Limit: 1})
 	if err != nil || len(rows.Tenants) == 0 || rows.Tenants[0].Number != app.Number {
 		return nil, err

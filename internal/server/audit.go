@@ -13,19 +13,19 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/actors/trust"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // serverLog is the tenant whose audit log records the actions that do not belong to a single tenant.
 const serverLog entity.Tenant = 0
 
 // auditHandlers returns the endpoints of the audit log, keyed by path under /admin/.
-func (o Operator) auditHandlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"audit":            httpapi.JSONHandler(o.listAudit),
-		"audit/checkpoint": httpapi.JSONHandler(o.auditCheckpoint),
-		"audit/verify":     httpapi.JSONHandler(o.verifyAudit),
-		"audit/token":      httpapi.JSONHandler(o.recordToken),
+func (o Operator) auditHandlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"audit":            adminapi.JSONHandler(o.listAudit),
+		"audit/checkpoint": adminapi.JSONHandler(o.auditCheckpoint),
+		"audit/verify":     adminapi.JSONHandler(o.verifyAudit),
+		"audit/token":      adminapi.JSONHandler(o.recordToken),
 	}
 }
 
@@ -42,8 +42,8 @@ func operatorCall[Resp entity.Message](o Operator, by entity.Caller, req entity.
 	return reply.(Resp), nil
 }
 
-// Record implements httpapi.Admin.
-func (o Operator) Record(a httpapi.OperatorAction) error {
+// Record implements adminapi.Admin.
+func (o Operator) Record(a adminapi.OperatorAction) error {
 	t, err := o.tenantNamed(a.Tenant)
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func (o Operator) Record(a httpapi.OperatorAction) error {
 }
 
 // record is like Record, but ignores a.Tenant.
-func (o Operator) record(t entity.Tenant, a httpapi.OperatorAction) error {
+func (o Operator) record(t entity.Tenant, a adminapi.OperatorAction) error {
 	if a.User != "" && !entity.ValidUserID(a.User) {
 		return entity.ErrInvalidUserID.With("user")
 	}
@@ -63,8 +63,8 @@ func (o Operator) record(t entity.Tenant, a httpapi.OperatorAction) error {
 	return err
 }
 
-func (o Operator) recordToken(operator string, req httpapi.TokenRequest) (struct{}, error) {
-	return struct{}{}, o.Record(httpapi.OperatorAction{Operator: operator, Tenant: req.Tenant, User: req.User, Action: "user.token"})
+func (o Operator) recordToken(operator string, req adminapi.TokenRequest) (struct{}, error) {
+	return struct{}{}, o.Record(adminapi.OperatorAction{Operator: operator, Tenant: req.Tenant, User: req.User, Action: "user.token"})
 }
 
 // recordTail records that an operator reads the messages of tenants. A server can have thousands, so several
@@ -77,11 +77,11 @@ func (o Operator) recordTail(operator, reason string, tenants map[entity.Tenant]
 			log = only
 		}
 	}
-	return o.record(log, httpapi.OperatorAction{Operator: operator, Action: "messages.read", Detail: reason})
+	return o.record(log, adminapi.OperatorAction{Operator: operator, Action: "messages.read", Detail: reason})
 }
 
 // openAuditLog returns the caller and the ID with which to read a log. It first records a recent restore.
-func (o Operator) openAuditLog(which httpapi.AuditLog) (by entity.Caller, id uint64, err error) {
+func (o Operator) openAuditLog(which adminapi.AuditLog) (by entity.Caller, id uint64, err error) {
 	if !which.Server {
 		t, err := o.tenantNamed(which.Tenant)
 		if err != nil {
@@ -94,19 +94,19 @@ func (o Operator) openAuditLog(which httpapi.AuditLog) (by entity.Caller, id uin
 	return by, id, err
 }
 
-func (o Operator) listAudit(_ string, req httpapi.AuditRequest) (httpapi.AuditPage, error) {
+func (o Operator) listAudit(_ string, req adminapi.AuditRequest) (adminapi.AuditPage, error) {
 	by, id, err := o.openAuditLog(req.AuditLog)
 	if err != nil {
-		return httpapi.AuditPage{}, err
+		return adminapi.AuditPage{}, err
 	}
 	found, err := operatorCall[*pb.ListAuditResponse](o, by, &pb.AuditPageRequest{
 		Log:  id,
 		Page: &pb.ListAuditRequest{Cursor: req.Cursor, UserId: req.User, CaseId: req.Case},
 	})
-	page := httpapi.AuditPage{Entries: []httpapi.AuditEntry{}, Cursor: found.GetCursor()}
+	page := adminapi.AuditPage{Entries: []adminapi.AuditEntry{}, Cursor: found.GetCursor()}
 	for _, item := range found.GetItems() {
 		e := item.Entry
-		page.Entries = append(page.Entries, httpapi.AuditEntry{
+		page.Entries = append(page.Entries, adminapi.AuditEntry{
 			Index: e.Index, At: time.UnixMilli(e.At).UTC(), Actor: auditActor(e, item.ActorId), Action: e.Action, Subject: auditUser(item.SubjectId, e.Subject),
 			Case: e.CaseId, Detail: e.Detail, Confidential: e.Confidential, SingleStaff: e.SingleStaff,
 		})
@@ -131,16 +131,16 @@ func auditUser(id string, number uint64) string {
 	return id
 }
 
-func (o Operator) auditCheckpoint(_ string, req httpapi.AuditLog) (httpapi.AuditCheckpoint, error) {
+func (o Operator) auditCheckpoint(_ string, req adminapi.AuditLog) (adminapi.AuditCheckpoint, error) {
 	by, id, err := o.openAuditLog(req)
 	if err != nil {
-		return httpapi.AuditCheckpoint{}, err
+		return adminapi.AuditCheckpoint{}, err
 	}
 	signed, err := operatorCall[*pb.AuditCheckpointResponse](o, by, &pb.SignAuditRequest{Log: id})
-	return httpapi.AuditCheckpoint{Checkpoint: signed.GetCheckpoint(), Size: signed.GetSize(), VerifierKey: signed.GetVerifierKey()}, err
+	return adminapi.AuditCheckpoint{Checkpoint: signed.GetCheckpoint(), Size: signed.GetSize(), VerifierKey: signed.GetVerifierKey()}, err
 }
 
-func (o Operator) verifyAudit(_ string, req httpapi.VerifyAuditRequest) (audit.Report, error) {
+func (o Operator) verifyAudit(_ string, req adminapi.VerifyAuditRequest) (audit.Report, error) {
 	by, id, err := o.openAuditLog(req.AuditLog)
 	if err != nil {
 		return audit.Report{}, err

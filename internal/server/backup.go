@@ -16,7 +16,7 @@ import (
 
 	"kith.example/actors/entity"
 	feature "kith.example/actors/feature/messaging/files"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/backup"
 	"kith.example/internal/datadir"
 	"kith.example/internal/monitor"
@@ -28,8 +28,8 @@ import (
 // maxBackupNameBytes leaves room for a suffix within the 255 bytes of a file name.
 const maxBackupNameBytes = 200
 
-// Backup implements httpapi.Admin. It never writes outside the backup directory and bucket.
-func (o Operator) Backup(name string) (location string, copied httpapi.BackupFiles, err error) {
+// Backup implements adminapi.Admin. It never writes outside the backup directory and bucket.
+func (o Operator) Backup(name string) (location string, copied adminapi.BackupFiles, err error) {
 	if name != "" {
 		if name, err = o.parseBackupName(name); err != nil {
 			return "", copied, err
@@ -50,7 +50,7 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 	return o.createBackup(ctx, name, all)
 }
 
-// KeyReminder implements httpapi.Admin.
+// KeyReminder implements adminapi.Admin.
 func (o Operator) KeyReminder() string { return o.backupWarning() }
 
 // parseBackupName validates a backup name, or a path in the backup directory, and returns the name.
@@ -73,7 +73,7 @@ func (n *Node) parseBackupName(name string) (string, error) {
 
 // createBackup creates a backup and applies retention. An empty name defaults to a timestamp. The caller
 // must hold backups.running.
-func (n *Node) createBackup(ctx context.Context, name string, existing []backup.Info) (location string, copied httpapi.BackupFiles, err error) {
+func (n *Node) createBackup(ctx context.Context, name string, existing []backup.Info) (location string, copied adminapi.BackupFiles, err error) {
 	isTaken := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(n.BackupDir, name))
 		return err == nil || slices.ContainsFunc(existing, func(b backup.Info) bool { return b.Name == name })
@@ -126,7 +126,7 @@ func (n *Node) recordBackupResult(err error) error {
 }
 
 // writeBackup writes a backup to the bucket if there is one, and otherwise to the backup directory.
-func (n *Node) writeBackup(ctx context.Context, b backup.Info, existing []backup.Info) (location string, copied httpapi.BackupFiles, err error) {
+func (n *Node) writeBackup(ctx context.Context, b backup.Info, existing []backup.Info) (location string, copied adminapi.BackupFiles, err error) {
 	bucket := n.backups.Bucket
 	if bucket == nil {
 		location = filepath.Join(n.BackupDir, b.Name)
@@ -162,7 +162,7 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info, existing []backup
 }
 
 // stageBackup builds a backup of all shards in a temporary directory, completes b, and calls publish.
-func (n *Node) stageBackup(ctx context.Context, b *backup.Info, publish func(temp string) error) (copied httpapi.BackupFiles, err error) {
+func (n *Node) stageBackup(ctx context.Context, b *backup.Info, publish func(temp string) error) (copied adminapi.BackupFiles, err error) {
 	if err := keyfile.MakeFolder(n.BackupDir); err != nil {
 		return copied, fmt.Errorf("create the backup directory: %w", err)
 	}
@@ -292,9 +292,9 @@ func (n *Node) openCheckpoint(dir string) (*storage.DB, error) {
 
 // copyAll writes a checkpoint and its uploaded files to a new directory. It pauses file deletions, so
 // every object that the checkpoint references still exists.
-func (n *Node) copyAll(ctx context.Context, dir string) (done httpapi.BackupFiles, err error) {
+func (n *Node) copyAll(ctx context.Context, dir string) (done adminapi.BackupFiles, err error) {
 	if n.Config.Files.S3.Set() || n.Host.Sharded() {
-		return httpapi.BackupFiles{InS3: true}, n.Host.Checkpoint(ctx, dir, dir+backup.UnfinishedSuffix, n.requireBackupSpace)
+		return adminapi.BackupFiles{InS3: true}, n.Host.Checkpoint(ctx, dir, dir+backup.UnfinishedSuffix, n.requireBackupSpace)
 	}
 	err = n.Files.WithoutDeletions(func(ctx context.Context) error {
 		err := n.DB.Checkpoint(dir)
@@ -309,7 +309,7 @@ func (n *Node) copyAll(ctx context.Context, dir string) (done httpapi.BackupFile
 // copyObjects copies the objects that the checkpoint in dir references to dir/files/objects. It excludes
 // newer uploads, which a restore would leave orphaned and out of reach of erasure. A missing object is only
 // reported, because otherwise no later backup could succeed.
-func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.BackupFiles, err error) {
+func (n *Node) copyObjects(ctx context.Context, dir string) (done adminapi.BackupFiles, err error) {
 	mirror, err := objects.NewMirror(filepath.Join(n.Config.FilesDir(), datadir.Objects), filepath.Join(dir, datadir.Files, datadir.Objects))
 	if err != nil {
 		return done, err

@@ -5,17 +5,17 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // botHandlers returns the endpoints of `kith bot`, keyed by path under /admin/.
-func (o Operator) botHandlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"bots":          httpapi.JSONHandler(o.listBots),
-		"bots/create":   httpapi.JSONHandler(o.createBot),
-		"bots/token":    httpapi.JSONHandler(o.rotateBotToken),
-		"bots/payments": httpapi.JSONHandler(o.setBotPayments),
-		"bots/delete":   httpapi.JSONHandler(o.deleteBot),
+func (o Operator) botHandlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"bots":          adminapi.JSONHandler(o.listBots),
+		"bots/create":   adminapi.JSONHandler(o.createBot),
+		"bots/token":    adminapi.JSONHandler(o.rotateBotToken),
+		"bots/payments": adminapi.JSONHandler(o.setBotPayments),
+		"bots/delete":   adminapi.JSONHandler(o.deleteBot),
 	}
 }
 
@@ -28,23 +28,23 @@ func (o Operator) botManager(tenant string) (entity.Caller, error) {
 	return entity.KeyCaller(t.Number, "operator", ""), nil
 }
 
-func (o Operator) listBots(_ string, req httpapi.BotsRequest) (page httpapi.BotPage, err error) {
+func (o Operator) listBots(_ string, req adminapi.BotsRequest) (page adminapi.BotPage, err error) {
 	manager, err := o.botManager(req.Tenant)
 	if err != nil {
 		return page, err
 	}
 	found, err := operatorCall[*pb.ListAllBotsResponse](o, manager, &pb.ListAllBotsRequest{Cursor: req.Cursor})
-	page = httpapi.BotPage{Bots: []httpapi.Bot{}, Cursor: found.GetCursor()}
+	page = adminapi.BotPage{Bots: []adminapi.Bot{}, Cursor: found.GetCursor()}
 	for _, b := range found.GetBots() {
 		settings := b.Info.Settings
-		page.Bots = append(page.Bots, httpapi.Bot{BotIdentity: botIdentity(manager.Tenant, b.Info, ""), BotOptions: httpapi.BotOptions{
+		page.Bots = append(page.Bots, adminapi.Bot{BotIdentity: botIdentity(manager.Tenant, b.Info, ""), BotOptions: adminapi.BotOptions{
 			Name: settings.GetName(), Owner: b.OwnerId, ReadsMessages: settings.GetReadsMessages(), Inline: settings.GetInline(), InsecureURLs: b.InsecureUrls,
 		}})
 	}
 	return page, err
 }
 
-func (o Operator) createBot(operator string, req httpapi.CreateBotRequest) (none httpapi.BotIdentity, err error) {
+func (o Operator) createBot(operator string, req adminapi.CreateBotRequest) (none adminapi.BotIdentity, err error) {
 	manager, err := o.botManager(req.Tenant)
 	if err != nil {
 		return none, err
@@ -57,7 +57,7 @@ func (o Operator) createBot(operator string, req httpapi.CreateBotRequest) (none
 		req.Owner = found.UserId
 	}
 	username := strings.TrimPrefix(req.Username, "@")
-	if err := o.record(manager.Tenant, httpapi.OperatorAction{Operator: operator, Action: "bot.create", User: req.Owner, Detail: username}); err != nil {
+	if err := o.record(manager.Tenant, adminapi.OperatorAction{Operator: operator, Action: "bot.create", User: req.Owner, Detail: username}); err != nil {
 		return none, err
 	}
 	created, err := o.Bots.CreateBot(manager, &pb.RegisterBotRequest{
@@ -67,7 +67,7 @@ func (o Operator) createBot(operator string, req httpapi.CreateBotRequest) (none
 	return botIdentity(manager.Tenant, created.GetBot(), created.GetToken()), err
 }
 
-func (o Operator) rotateBotToken(operator string, req httpapi.BotRequest) (none httpapi.BotIdentity, err error) {
+func (o Operator) rotateBotToken(operator string, req adminapi.BotRequest) (none adminapi.BotIdentity, err error) {
 	manager, bot, err := o.beginBotAction(operator, "bot.token", req)
 	if err != nil {
 		return none, err
@@ -76,7 +76,7 @@ func (o Operator) rotateBotToken(operator string, req httpapi.BotRequest) (none 
 	return botIdentity(manager.Tenant, bot, token), err
 }
 
-func (o Operator) setBotPayments(operator string, req httpapi.BotPaymentsRequest) (none httpapi.BotPayments, err error) {
+func (o Operator) setBotPayments(operator string, req adminapi.BotPaymentsRequest) (none adminapi.BotPayments, err error) {
 	manager, bot, err := o.beginBotAction(operator, "bot.payments", req.BotRequest)
 	if err != nil {
 		return none, err
@@ -86,10 +86,10 @@ func (o Operator) setBotPayments(operator string, req httpapi.BotPaymentsRequest
 		Key:           req.Key,
 		WebhookSecret: req.WebhookSecret,
 	})
-	return httpapi.BotPayments{ProviderToken: info.GetToken(), WebhookURL: o.baseURL(manager.Tenant) + info.GetWebhookPath()}, err
+	return adminapi.BotPayments{ProviderToken: info.GetToken(), WebhookURL: o.baseURL(manager.Tenant) + info.GetWebhookPath()}, err
 }
 
-func (o Operator) deleteBot(operator string, req httpapi.BotRequest) (none httpapi.BotIdentity, err error) {
+func (o Operator) deleteBot(operator string, req adminapi.BotRequest) (none adminapi.BotIdentity, err error) {
 	manager, bot, err := o.beginBotAction(operator, "bot.delete", req)
 	if err != nil {
 		return none, err
@@ -99,7 +99,7 @@ func (o Operator) deleteBot(operator string, req httpapi.BotRequest) (none httpa
 }
 
 // beginBotAction finds a bot, and records the action in the audit log, where the bot's owner can see it.
-func (o Operator) beginBotAction(operator, action string, req httpapi.BotRequest) (manager entity.Caller, bot *pb.BotInfo, err error) {
+func (o Operator) beginBotAction(operator, action string, req adminapi.BotRequest) (manager entity.Caller, bot *pb.BotInfo, err error) {
 	if manager, err = o.botManager(req.Tenant); err != nil {
 		return manager, nil, err
 	}
@@ -112,9 +112,9 @@ func (o Operator) beginBotAction(operator, action string, req httpapi.BotRequest
 		return manager, nil, err
 	}
 	bot = loaded.Bot.Info
-	return manager, bot, o.record(manager.Tenant, httpapi.OperatorAction{Operator: operator, Action: action, User: loaded.Bot.OwnerId, Detail: bot.Username})
+	return manager, bot, o.record(manager.Tenant, adminapi.OperatorAction{Operator: operator, Action: action, User: loaded.Bot.OwnerId, Detail: bot.Username})
 }
 
-func botIdentity(t entity.Tenant, bot *pb.BotInfo, token string) httpapi.BotIdentity {
-	return httpapi.BotIdentity{Token: token, ID: entity.UserNumber(t, bot.GetBotId()), UserID: bot.GetBotId(), Username: bot.GetUsername()}
+func botIdentity(t entity.Tenant, bot *pb.BotInfo, token string) adminapi.BotIdentity {
+	return adminapi.BotIdentity{Token: token, ID: entity.UserNumber(t, bot.GetBotId()), UserID: bot.GetBotId(), Username: bot.GetUsername()}
 }

@@ -15,7 +15,7 @@ import (
 	"kith.example/actors/feature/platform/tenants"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/outbound"
 	"kith.example/internal/service/webhooks"
@@ -60,7 +60,7 @@ func (n *Node) callbackApp(ctx context.Context, number entity.Tenant) (appKey, f
 	return org + "#" + app, strings.TrimRight(n.PublicURL(t.Name), "/") + "/" + org + "/" + app + "/chatfiles/"
 }
 
-func (o Operator) addCallback(operator string, req httpapi.AddCallbackRequest) (added httpapi.CallbackCredentials, err error) {
+func (o Operator) addCallback(operator string, req adminapi.AddCallbackRequest) (added adminapi.CallbackCredentials, err error) {
 	c := outbound.Callback{
 		Kind: req.Kind, URL: req.URL, Secret: outbound.NewSecret(), Timeout: time.Duration(req.TimeoutMs) * time.Millisecond,
 		OnFailure: req.OnFailure, Offline: req.Offline, InsecureURLs: req.InsecureURLs,
@@ -80,7 +80,7 @@ func (o Operator) addCallback(operator string, req httpapi.AddCallbackRequest) (
 		if free < 0 {
 			return errTooManyCallbacks.With(len(outbound.CallbackIDs))
 		}
-		added = httpapi.CallbackCredentials{ID: outbound.CallbackIDs[free], Secret: c.Secret}
+		added = adminapi.CallbackCredentials{ID: outbound.CallbackIDs[free], Secret: c.Secret}
 		changes := map[string]string{}
 		for key, value := range values {
 			changes["callbacks."+added.ID+"."+key] = value
@@ -90,7 +90,7 @@ func (o Operator) addCallback(operator string, req httpapi.AddCallbackRequest) (
 	return added, err
 }
 
-func (o Operator) removeCallback(operator string, req httpapi.CallbackRequest) (none struct{}, err error) {
+func (o Operator) removeCallback(operator string, req adminapi.CallbackRequest) (none struct{}, err error) {
 	var tenant entity.Tenant
 	err = o.changeCallbacks(operator, req.Tenant, "tenant.callback.remove", func(row *pb.StoredTenant) error {
 		if !slices.ContainsFunc(row.Settings, isOfCallback(req.ID)) {
@@ -130,7 +130,7 @@ func (o Operator) changeCallbacks(operator, tenant, action string, edit func(*pb
 	return tenants.ErrChanged
 }
 
-func (o Operator) listCallbacks(_ string, req httpapi.TenantRequest) (list httpapi.Callbacks, err error) {
+func (o Operator) listCallbacks(_ string, req adminapi.TenantRequest) (list adminapi.Callbacks, err error) {
 	if err := o.Host.CatchUp(); err != nil {
 		return list, err
 	}
@@ -140,31 +140,31 @@ func (o Operator) listCallbacks(_ string, req httpapi.TenantRequest) (list httpa
 	}
 	status, err := o.callbacks.status(t.Number)
 	rules := settingsOf(t).Callbacks
-	list.Callbacks = []httpapi.Callback{}
+	list.Callbacks = []adminapi.Callback{}
 	for _, id := range slices.Sorted(maps.Keys(rules)) {
 		list.Callbacks = append(list.Callbacks, describeCallback(id, rules[id].WithDefaults(), status[id]))
 	}
 	return list, err
 }
 
-func describeCallback(id string, rule outbound.Callback, status webhooks.CallbackStatus) httpapi.Callback {
-	c := httpapi.Callback{
+func describeCallback(id string, rule outbound.Callback, status webhooks.CallbackStatus) adminapi.Callback {
+	c := adminapi.Callback{
 		ID: id, Kind: rule.Kind, TimeoutMs: rule.Timeout.Milliseconds(), OnFailure: rule.OnFailure, Offline: rule.Offline,
-		InsecureURLs: rule.InsecureURLs, Deliveries: []httpapi.CallbackDelivery{},
+		InsecureURLs: rule.InsecureURLs, Deliveries: []adminapi.CallbackDelivery{},
 	}
 	c.URL, _, _ = strings.Cut(rule.URL, "?")
 	for _, events := range status.Pending {
 		c.Pending += events
 	}
 	for _, a := range status.Attempts {
-		c.Deliveries = append(c.Deliveries, httpapi.CallbackDelivery{
+		c.Deliveries = append(c.Deliveries, adminapi.CallbackDelivery{
 			At: a.At.UTC(), Type: a.Type, MessageID: a.MessageID, Status: a.Status, Result: a.Result, Error: a.Error, TookMs: a.TookMs,
 		})
 	}
 	return c
 }
 
-func (o Operator) retryCallbacks(_ string, req httpapi.TenantRequest) (struct{}, error) {
+func (o Operator) retryCallbacks(_ string, req adminapi.TenantRequest) (struct{}, error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return struct{}{}, err

@@ -22,8 +22,8 @@ import (
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/actors/host"
 	"kith.example/actors/policy"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
 	"kith.example/internal/monitor"
@@ -256,23 +256,23 @@ func (n *Node) repairObject(ctx context.Context, o objects.Object) (fetched bool
 	return true, n.Files.Reread(o, &files.Finding{}) // Rereading clears the corruption warning.
 }
 
-// Cluster implements httpapi.Admin.
-func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
+// Cluster implements adminapi.Admin.
+func (o Operator) Cluster(req adminapi.ClusterRequest) (answer any, err error) {
 	switch req.Do {
-	case httpapi.ClusterInvite, httpapi.ClusterInviteGateway:
+	case adminapi.ClusterInvite, adminapi.ClusterInviteGateway:
 		return o.inviteWithWarnings(req)
-	case httpapi.ClusterRevoke:
+	case adminapi.ClusterRevoke:
 		err = o.Host.RevokeGatewayInvitation(req.Name)
-	case httpapi.ClusterSplit:
+	case adminapi.ClusterSplit:
 		if err := o.requireFilesInS3(); err != nil {
 			return nil, err
 		}
 		err = o.Host.Split(req.Set, req.Onto)
-	case httpapi.ClusterCheck:
+	case adminapi.ClusterCheck:
 		return o.Host.Compare()
-	case httpapi.ClusterRemove:
+	case adminapi.ClusterRemove:
 		err = o.Host.Remove(req.Name)
-	case httpapi.ClusterLead:
+	case adminapi.ClusterLead:
 		err = o.Host.TransferLeadership(req.Name)
 	case "":
 		return o.Host.StatusNow(), nil
@@ -285,11 +285,11 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	return o.Host.StatusNow(), err
 }
 
-func (o Operator) invite(req httpapi.ClusterRequest) (i httpapi.Invitation, err error) {
+func (o Operator) invite(req adminapi.ClusterRequest) (i adminapi.Invitation, err error) {
 	switch {
 	case o.Config.Rehearsal:
 		return i, errRehearsalCannotCluster
-	case req.Do == httpapi.ClusterInviteGateway:
+	case req.Do == adminapi.ClusterInviteGateway:
 		i.Join, i.ID, err = o.Host.InviteGateway(req.Listen)
 	default:
 		i.Join, err = o.Host.Invite(req.Listen)

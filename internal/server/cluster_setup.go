@@ -5,18 +5,18 @@ import (
 	"encoding/json"
 	"os"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 )
 
-// An Invitation is the response to httpapi.ClusterInvite and httpapi.ClusterInviteGateway.
+// An Invitation is the response to adminapi.ClusterInvite and adminapi.ClusterInviteGateway.
 type Invitation struct {
-	httpapi.Invitation
+	adminapi.Invitation
 	Warnings []string `json:"warnings,omitempty"` // what to change on the inviting node
 }
 
 // inviteWithWarnings is like invite, and adds the settings that would be wrong in a cluster.
-func (o Operator) inviteWithWarnings(req httpapi.ClusterRequest) (Invitation, error) {
+func (o Operator) inviteWithWarnings(req adminapi.ClusterRequest) (Invitation, error) {
 	i, err := o.invite(req)
 	if err != nil {
 		return Invitation{}, err
@@ -58,5 +58,5 @@ func (n *Node) exportSetup(forGateway bool) ([]byte, error) {
 
 // auditSetup implements cluster.Config.AuditSetup.
 func (n *Node) auditSetup(name, address string) error {
-	return Operator{n}.record(serverLog, httpapi.OperatorAction{Operator: "invitation", Action: "cluster.keys_sent", Detail: name + " at " + address})
+	return Operator{n}.record(serverLog, adminapi.OperatorAction{Operator: "invitation", Action: "cluster.keys_sent", Detail: name + " at " + address})
 }

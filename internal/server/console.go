@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kith.example/actors/policy"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
 	"kith.example/internal/monitor"
@@ -20,7 +20,7 @@ import (
 )
 
 // openConsole creates the operator console. Call it after all metrics are registered.
-func (n *Node) openConsole(socket string) httpapi.Console {
+func (n *Node) openConsole(socket string) adminapi.Console {
 	machine, _ := os.Hostname() // The name is only for display.
 	n.shown.Store(new(n.Config))
 	n.Console = &console.Console{
@@ -56,12 +56,12 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	maps.Copy(handlers, Operator{n}.botHandlers())
 	maps.Copy(handlers, Operator{n}.invitationHandlers())
 	maps.Copy(handlers, Operator{n}.encryptionHandlers())
-	handlers["doctor"] = httpapi.JSONHandler(n.diagnose)
-	handlers["files/move/plan"] = httpapi.JSONHandler(n.planFileMove)
-	handlers["files/move"] = httpapi.JSONHandler(n.moveFilesAt)
-	handlers["policy/check"] = httpapi.JSONHandler(n.checkPolicy)
-	handlers["calls"] = httpapi.JSONHandler(n.relayStatus)
-	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
+	handlers["doctor"] = adminapi.JSONHandler(n.diagnose)
+	handlers["files/move/plan"] = adminapi.JSONHandler(n.planFileMove)
+	handlers["files/move"] = adminapi.JSONHandler(n.moveFilesAt)
+	handlers["policy/check"] = adminapi.JSONHandler(n.checkPolicy)
+	handlers["calls"] = adminapi.JSONHandler(n.relayStatus)
+	return adminapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
 
 // Notices returns the current health, security, backup, configuration and cluster problems.

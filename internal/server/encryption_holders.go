@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/legal"
 	"kith.example/storage/keyring"
@@ -43,7 +43,7 @@ type holderState struct {
 // holderProbe is the result of checking all key holders.
 type holderProbe struct {
 	at        time.Time
-	holders   []httpapi.KeyHolder // sorted by name
+	holders   []adminapi.KeyHolder // sorted by name
 	available int
 	spare     int // available minus the threshold
 }
@@ -176,12 +176,12 @@ func (n *Node) probeHolders() (healthy bool) {
 	}
 	n.holders.atRest.Store(n.assessProtection())
 	n.holders.lastProbe.Store(probe)
-	return !slices.ContainsFunc(probe.holders, httpapi.KeyHolder.IsFailing)
+	return !slices.ContainsFunc(probe.holders, adminapi.KeyHolder.IsFailing)
 }
 
-func (n *Node) describeHolder(name string) httpapi.KeyHolder {
+func (n *Node) describeHolder(name string) adminapi.KeyHolder {
 	settings := n.holderSettings()[name]
-	h := httpapi.KeyHolder{Name: name, OnDataDisk: n.isOnDataDisk(settings), Offline: settings.Offline}
+	h := adminapi.KeyHolder{Name: name, OnDataDisk: n.isOnDataDisk(settings), Offline: settings.Offline}
 	switch {
 	case settings.File != "":
 		h.Type = "file"
@@ -208,7 +208,7 @@ func (n *Node) reloadHolders(cfg config.Config) {
 
 // rewrap splits a new root key among the holders that are in the configuration file now, and starts a rotation.
 // The request cannot name holders, because it could then make the server run any command.
-func (o Operator) rewrap(operator string, _ struct{}) (none httpapi.EncryptionStatus, err error) {
+func (o Operator) rewrap(operator string, _ struct{}) (none adminapi.EncryptionStatus, err error) {
 	if o.DB.Keys() == nil {
 		return none, errStoreNotEncrypted
 	}
@@ -252,5 +252,5 @@ func (o Operator) recordKeyChange(operator, action, detail string) error {
 	if o.Host.Clustered() {
 		detail += " on node " + o.Console.Server.Name
 	}
-	return o.record(serverLog, httpapi.OperatorAction{Operator: operator, Action: action, Detail: detail})
+	return o.record(serverLog, adminapi.OperatorAction{Operator: operator, Action: action, Detail: detail})
 }

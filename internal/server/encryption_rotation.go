@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/datadir"
 	"kith.example/storage/keyring"
 )
@@ -47,7 +47,7 @@ func (n *Node) rotationService() service {
 }
 
 // startRotation adds a data key, or retries the rotation in progress. It does not wait for the result.
-func (o Operator) startRotation(operator string, _ struct{}) (none httpapi.EncryptionStatus, err error) {
+func (o Operator) startRotation(operator string, _ struct{}) (none adminapi.EncryptionStatus, err error) {
 	keys := o.DB.Keys()
 	if keys == nil {
 		return none, errStoreNotEncrypted

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/legal"
 	"kith.example/internal/monitor"
 	"kith.example/storage/keyring"
@@ -21,15 +21,15 @@ var protectionSummaries = map[legal.Protection]string{
 }
 
 // encryptionHandlers returns the endpoints of `kith encryption`, keyed by path under /admin/.
-func (o Operator) encryptionHandlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"encryption":        httpapi.JSONHandler(o.checkEncryption),
-		"encryption/rotate": httpapi.JSONHandler(o.startRotation),
-		"encryption/rewrap": httpapi.JSONHandler(o.rewrap),
+func (o Operator) encryptionHandlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"encryption":        adminapi.JSONHandler(o.checkEncryption),
+		"encryption/rotate": adminapi.JSONHandler(o.startRotation),
+		"encryption/rewrap": adminapi.JSONHandler(o.rewrap),
 	}
 }
 
-func (o Operator) checkEncryption(_ string, req httpapi.EncryptionRequest) (httpapi.EncryptionStatus, error) {
+func (o Operator) checkEncryption(_ string, req adminapi.EncryptionRequest) (adminapi.EncryptionStatus, error) {
 	if o.DB.Keys() != nil && (req.Probe || o.holders.lastProbe.Load() == nil) {
 		o.probeHolders()
 	}
@@ -58,11 +58,11 @@ func (n *Node) backupWarning() string {
 	return strings.TrimSpace(warning)
 }
 
-func (n *Node) encryptionStatus() (httpapi.EncryptionStatus, error) {
+func (n *Node) encryptionStatus() (adminapi.EncryptionStatus, error) {
 	atRest := n.atRest()
-	status := httpapi.EncryptionStatus{
+	status := adminapi.EncryptionStatus{
 		Protection: string(atRest.Protection), Summary: protectionSummaries[atRest.Protection], Threshold: atRest.Threshold,
-		Holders: []httpapi.KeyHolder{}, Keys: []httpapi.DataKey{},
+		Holders: []adminapi.KeyHolder{}, Keys: []adminapi.DataKey{},
 	}
 	if n.DB.Keys() == nil {
 		return status, nil
@@ -92,7 +92,7 @@ func (n *Node) encryptionStatus() (httpapi.EncryptionStatus, error) {
 		}
 	}
 	for i, id := range slices.Backward(ids) {
-		status.Keys = append(status.Keys, httpapi.DataKey{
+		status.Keys = append(status.Keys, adminapi.DataKey{
 			ID: id.String(), Active: i == len(ids)-1, Store: sizes[mainStoreName][id], Index: sizes[indexStoreName][id], RaftLog: sizes[logStoreName][id],
 		})
 	}

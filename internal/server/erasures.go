@@ -18,7 +18,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/backup"
 	"kith.example/internal/datadir"
 	"kith.example/storage"
@@ -366,24 +366,24 @@ const (
 	eraseFor   = time.Minute
 )
 
-// Erase implements httpapi.Admin.
-func (o Operator) Erase(tenant, user string) (httpapi.EraseResult, error) {
+// Erase implements adminapi.Admin.
+func (o Operator) Erase(tenant, user string) (adminapi.EraseResult, error) {
 	who, err := o.Person(tenant, user)
 	if err != nil {
-		return httpapi.EraseResult{}, err
+		return adminapi.EraseResult{}, err
 	}
 	if _, err := o.CallAs(who, "Accounts.Erase", &pb.EraseAccountRequest{}); err != nil {
-		return httpapi.EraseResult{}, err
+		return adminapi.EraseResult{}, err
 	}
 	o.Log.Info("operator is erasing a user")
 	for began := time.Now(); time.Since(began) < eraseFor; time.Sleep(eraseEvery) {
 		reply, err := o.CallAs(who, "Accounts.ErasureStatus", &pb.ErasureStatusRequest{})
 		if err != nil {
-			return httpapi.EraseResult{}, err
+			return adminapi.EraseResult{}, err
 		}
 		if far := reply.(*pb.ErasureStatusResponse); far.Done {
-			return httpapi.EraseResult{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
+			return adminapi.EraseResult{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
 		}
 	}
-	return httpapi.EraseResult{}, errErasureStillRunning
+	return adminapi.EraseResult{}, errErasureStillRunning
 }

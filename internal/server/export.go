@@ -9,7 +9,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/export"
 	"kith.example/internal/service/files"
 )
@@ -132,8 +132,8 @@ func isBusy(err error) bool {
 	return code == entity.Overloaded || code == entity.Exhausted
 }
 
-// Permit implements httpapi.Admin.
-func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err error) {
+// Permit implements adminapi.Admin.
+func (o Operator) Permit(req adminapi.ExportRequest) (who entity.Caller, err error) {
 	if who, err = o.Person(req.Tenant, req.User); err != nil {
 		return who, err
 	}
@@ -144,7 +144,7 @@ func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 	return who, nil
 }
 
-// Export implements httpapi.Admin.
+// Export implements adminapi.Admin.
 func (o Operator) Export(to io.Writer, who entity.Caller, language string) error {
 	err := o.writeExport(to, who, language, func(*entity.View) error { return nil })
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"syscall"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/backup"
 	"kith.example/internal/config"
 	"kith.example/internal/outbound"
@@ -32,7 +32,7 @@ func MaxGatewayConnections(c config.Config) (int, error) {
 
 // gatewayDescriptors is like otherDescriptors, but for a gateway.
 func gatewayDescriptors(c config.Config) int {
-	return c.HTTP.MaxConns + httpapi.InternalConns + spareFiles
+	return c.HTTP.MaxConns + adminapi.InternalConns + spareFiles
 }
 
 func connectionsBeside(reserved int) (int, error) {
@@ -53,7 +53,7 @@ func otherDescriptors(c config.Config) (n int) {
 	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that becomes a cluster while running relies on spareFiles.
 		n += cluster.Descriptors
 	}
-	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns +
+	return n + transferDescriptors(c) + c.HTTP.MaxConns + adminapi.InternalConns +
 		webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 

@@ -22,6 +22,7 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
@@ -248,8 +249,8 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 	return ""
 }
 
-// CheckFiles implements httpapi.Admin.
-func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
+// CheckFiles implements adminapi.Admin.
+func (o Operator) CheckFiles(req adminapi.FilesCheckRequest) (any, error) {
 	if req.Encrypt && !o.Files.EncryptAtRest {
 		return nil, entity.ErrFieldInvalid.With("encrypt", "requires an encrypted store; see kith restore --encrypt")
 	}
@@ -274,7 +275,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
 
 // readObjects verifies or encrypts objects. This can take hours, so it avoids a snapshot, which would pin
 // deleted rows.
-func (n *Node) readObjects(req httpapi.FilesCheckRequest, done *files.CheckResult) error {
+func (n *Node) readObjects(req adminapi.FilesCheckRequest, done *files.CheckResult) error {
 	err := feature.Objects(n.Host.Registry, unpinnedReader{n.Host}, func(o feature.Object) error {
 		switch {
 		case req.Encrypt && o.IsPlaintext() && o.Replace != nil && n.Tenants.Get(o.Tenant) != nil:

@@ -20,6 +20,7 @@ import (
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
 	"kith.example/gateway/activity"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/certs"
 	"kith.example/gateway/httpapi"
 	"kith.example/gateway/ratelimit"
@@ -48,7 +49,7 @@ type Gateway struct {
 	hub        *session.Hub
 	certs      *certs.Source
 	forwarder  *httpapi.Forwarder
-	internal   *httpapi.InternalServer
+	internal   *adminapi.InternalServer
 	metering   *metering.Service
 	tracer     *tracing.Tracer
 	listening  bool // whether the client listeners were started
@@ -129,8 +130,8 @@ func (g *Gateway) openListeners() (err error) {
 	if g.forwarder, err = httpapi.NewForwarder(limits, g.Cluster.DialHTTP, g.Metrics); err != nil {
 		return err
 	}
-	g.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
-		Checks: []httpapi.Check{
+	g.internal, err = adminapi.NewInternal(adminapi.InternalDeps{
+		Checks: []adminapi.Check{
 			{Name: "serving", Ready: func() error { return checkAccepting(g.Socket) }},
 			{Name: "cluster", Ready: g.Cluster.Ready},
 			{Name: "sets", Warns: true, Ready: g.Cluster.CheckSets},

@@ -9,7 +9,7 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/socket"
 	"kith.example/internal/monitor"
 )
@@ -18,8 +18,8 @@ import (
 const FilesCheck = "files"
 
 // readinessChecks returns the checks of /readyz.
-func (n *Node) readinessChecks() []httpapi.Check {
-	return append([]httpapi.Check{
+func (n *Node) readinessChecks() []adminapi.Check {
+	return append([]adminapi.Check{
 		{Name: "serving", Ready: func() error { return cmp.Or(n.checkRunning(), checkAccepting(n.Socket)) }},
 		{Name: "cluster", Ready: func() error { return cmp.Or(n.checkRestored(), n.Host.Ready()) }},
 		{Name: "disk", Warns: true, Ready: n.checkDisk},

@@ -11,22 +11,22 @@ import (
 	"kith.example/actors/tenancy"
 	"kith.example/actors/trust"
 	"kith.example/actors/user"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // firstAdminTimeout limits how long a starting node waits for the links of first admins, in case its cluster has no leader.
 const firstAdminTimeout = 3 * time.Second
 
 // invitationHandlers returns the endpoints for one-time invitations, keyed by path under /admin/.
-func (o Operator) invitationHandlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"invitations":        httpapi.JSONHandler(o.listInvitations),
-		"invitations/create": httpapi.JSONHandler(o.createInvitation),
-		"invitations/revoke": httpapi.JSONHandler(o.revokeInvitation),
+func (o Operator) invitationHandlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"invitations":        adminapi.JSONHandler(o.listInvitations),
+		"invitations/create": adminapi.JSONHandler(o.createInvitation),
+		"invitations/revoke": adminapi.JSONHandler(o.revokeInvitation),
 	}
 }
 
-func (o Operator) createInvitation(operator string, req httpapi.CreateInvitationRequest) (none httpapi.OneTimeInvitation, err error) {
+func (o Operator) createInvitation(operator string, req adminapi.CreateInvitationRequest) (none adminapi.OneTimeInvitation, err error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return none, err
@@ -48,8 +48,8 @@ func (o Operator) createInvitation(operator string, req httpapi.CreateInvitation
 	return invitation, nil
 }
 
-func (o Operator) listInvitations(operator string, req httpapi.TenantRequest) (httpapi.Invitations, error) {
-	list := httpapi.Invitations{Invitations: []httpapi.OneTimeInvitation{}}
+func (o Operator) listInvitations(operator string, req adminapi.TenantRequest) (adminapi.Invitations, error) {
+	list := adminapi.Invitations{Invitations: []adminapi.OneTimeInvitation{}}
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return list, err
@@ -61,7 +61,7 @@ func (o Operator) listInvitations(operator string, req httpapi.TenantRequest) (h
 	return list, err
 }
 
-func (o Operator) revokeInvitation(operator string, req httpapi.RevokeInvitationRequest) (none struct{}, err error) {
+func (o Operator) revokeInvitation(operator string, req adminapi.RevokeInvitationRequest) (none struct{}, err error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return none, err
@@ -119,8 +119,8 @@ func (n *Node) routeURL(t *tenancy.Tenant, route string) string {
 	return n.PublicURL(t.Name) + "/" + query + "#/" + route
 }
 
-func invitationOf(item *pb.OneTimeInvitationItem) httpapi.OneTimeInvitation {
-	return httpapi.OneTimeInvitation{
+func invitationOf(item *pb.OneTimeInvitationItem) adminapi.OneTimeInvitation {
+	return adminapi.OneTimeInvitation{
 		ID:        strconv.FormatUint(item.Id, 10),
 		Roles:     trust.RoleNames(item.Roles),
 		CreatedAt: time.UnixMilli(int64(item.Id)).UTC(),

@@ -18,6 +18,7 @@ import (
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
 	"kith.example/gateway/activity"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/certs"
 	"kith.example/gateway/httpapi"
@@ -203,7 +204,7 @@ func (n *Node) openOperator() error {
 	if err != nil {
 		return err
 	}
-	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
+	n.internal, err = adminapi.NewInternal(adminapi.InternalDeps{
 		Checks:           n.readinessChecks(),
 		Metrics:          n.Metrics,
 		Brief:            n.briefMetrics,
@@ -226,7 +227,7 @@ func (n *Node) listenOperator() (err error) {
 	if n.InternalPort, err = net.Listen("tcp", n.Config.Listen.Internal); err != nil {
 		return fmt.Errorf("open listen.internal: %w", err)
 	}
-	if n.OperatorSocket, err = httpapi.ListenOperator(n.Console.Server.Socket); err != nil {
+	if n.OperatorSocket, err = adminapi.ListenOperator(n.Console.Server.Socket); err != nil {
 		return errors.Join(fmt.Errorf("open operator.socket: %w", err), n.InternalPort.Close())
 	}
 	n.serve("internal listener", func() error { return n.internal.Serve(n.InternalPort) })

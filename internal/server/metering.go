@@ -6,7 +6,7 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/actors/tenancy"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/service/metering"
 )
 
@@ -38,7 +38,7 @@ func (n *Node) tenantUsage(t *tenancy.Tenant, days uint32) (*pb.TenantUsage, err
 	return u, err
 }
 
-func (o Operator) describeUsage(_ string, req httpapi.TenantUsageRequest) (none httpapi.TenantUsage, err error) {
+func (o Operator) describeUsage(_ string, req adminapi.TenantUsageRequest) (none adminapi.TenantUsage, err error) {
 	if err := o.Host.CatchUp(); err != nil { // Another node may have just changed the tenant.
 		return none, err
 	}
@@ -50,15 +50,15 @@ func (o Operator) describeUsage(_ string, req httpapi.TenantUsageRequest) (none 
 	if err != nil {
 		return none, err
 	}
-	usage := httpapi.TenantUsage{Tenant: t.Name, Plan: u.Plan, Users: u.Users, Groups: u.Groups, FileBytes: u.FileBytes}
+	usage := adminapi.TenantUsage{Tenant: t.Name, Plan: u.Plan, Users: u.Users, Groups: u.Groups, FileBytes: u.FileBytes}
 	for _, d := range u.Days {
-		usage.Days = append(usage.Days, httpapi.UsageDay{
+		usage.Days = append(usage.Days, adminapi.UsageDay{
 			Date: d.Date, Messages: d.Messages, Requests: d.Requests, Bytes: d.Bytes,
 			PeakConnections: d.PeakConnections, ActiveUsers: d.ActiveUsers, Rejected: d.Rejected,
 		})
 	}
 	for _, q := range u.Quotas {
-		usage.Quotas = append(usage.Quotas, httpapi.Quota{Name: q.Name, Used: q.Used, Limit: q.Limit, Warning: q.Warning})
+		usage.Quotas = append(usage.Quotas, adminapi.Quota{Name: q.Name, Used: q.Used, Limit: q.Limit, Warning: q.Warning})
 	}
 	return usage, nil
 }

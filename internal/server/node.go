@@ -26,6 +26,7 @@ import (
 	"kith.example/actors/feature"
 	"kith.example/actors/host"
 	"kith.example/actors/tenancy"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/certs"
 	"kith.example/gateway/httpapi"
@@ -133,7 +134,7 @@ type Node struct {
 	// Operator listeners and maintenance tasks.
 	InternalPort   net.Listener
 	OperatorSocket net.Listener
-	internal       *httpapi.InternalServer
+	internal       *adminapi.InternalServer
 	Console        *console.Console
 	Intrusions     *intrusion.Detector
 	recentLog      *monitor.Log

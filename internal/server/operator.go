@@ -6,20 +6,21 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/httpapi"
 	"kith.example/gateway/ratelimit"
 )
 
-// An Operator executes operator commands on a node. It implements httpapi.Admin.
+// An Operator executes operator commands on a node. It implements adminapi.Admin.
 type Operator struct{ *Node }
 
-// DeadLetters implements httpapi.Admin.
+// DeadLetters implements adminapi.Admin.
 func (o Operator) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
 	return o.Host.DeadLetters(limit)
 }
 
-// ReplayDeadLetters implements httpapi.Admin.
+// ReplayDeadLetters implements adminapi.Admin.
 func (o Operator) ReplayDeadLetters() (int, error) {
 	n, err := o.Host.ReplayDeadLetters()
 	if err == nil {
@@ -28,13 +29,13 @@ func (o Operator) ReplayDeadLetters() (int, error) {
 	return n, err
 }
 
-// Clock implements httpapi.Admin.
-func (o Operator) Clock() httpapi.Clock {
-	return httpapi.Clock{Time: o.Host.Now().UTC(), Machine: time.Now().UTC(), Followed: o.Host.ClockOffset() == 0}
+// Clock implements adminapi.Admin.
+func (o Operator) Clock() adminapi.Clock {
+	return adminapi.Clock{Time: o.Host.Now().UTC(), Machine: time.Now().UTC(), Followed: o.Host.ClockOffset() == 0}
 }
 
-// AcceptClock implements httpapi.Admin.
-func (o Operator) AcceptClock() (httpapi.Clock, error) {
+// AcceptClock implements adminapi.Admin.
+func (o Operator) AcceptClock() (adminapi.Clock, error) {
 	err := o.Host.AcceptClock()
 	return o.Clock(), err
 }
@@ -54,8 +55,8 @@ func (o Operator) Person(tenant, user string) (who entity.Caller, err error) {
 // noMark is the operator-facing name of MARK_UNSPECIFIED.
 const noMark = "none"
 
-// Mark implements httpapi.Admin.
-func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
+// Mark implements adminapi.Admin.
+func (o Operator) Mark(req adminapi.MarkRequest) (before string, err error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return "", err
@@ -75,8 +76,8 @@ func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
 	return noMark, nil
 }
 
-// Keys implements httpapi.Admin.
-func (o Operator) Keys(operator string, req httpapi.KeysRequest) (all httpapi.Keys, err error) {
+// Keys implements adminapi.Admin.
+func (o Operator) Keys(operator string, req adminapi.KeysRequest) (all adminapi.Keys, err error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return all, err
@@ -86,7 +87,7 @@ func (o Operator) Keys(operator string, req httpapi.KeysRequest) (all httpapi.Ke
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {
-			err = o.record(t.Number, httpapi.OperatorAction{
+			err = o.record(t.Number, adminapi.OperatorAction{
 				Operator: operator,
 				Action:   "key.create",
 				Detail:   req.Create + ": " + strings.Join(shownKey(key).Scopes, ", "),
@@ -97,26 +98,26 @@ func (o Operator) Keys(operator string, req httpapi.KeysRequest) (all httpapi.Ke
 			_, err = o.CallOn(keys, server, "ServerKeys.Create", &pb.CreateKeyRequest{Key: key})
 		}
 	} else if req.Revoke != "" {
-		if err := o.record(t.Number, httpapi.OperatorAction{Operator: operator, Action: "key.revoke", Detail: req.Revoke}); err != nil {
+		if err := o.record(t.Number, adminapi.OperatorAction{Operator: operator, Action: "key.revoke", Detail: req.Revoke}); err != nil {
 			return all, err
 		}
 		_, err = o.CallOn(keys, server, "ServerKeys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
 	}
 	if err != nil {
-		return httpapi.Keys{}, err
+		return adminapi.Keys{}, err
 	}
 	list, err := o.CallOn(keys, server, "ServerKeys.List", &pb.ListKeysRequest{})
 	if err != nil {
-		return httpapi.Keys{}, err
+		return adminapi.Keys{}, err
 	}
-	all.Keys = []httpapi.Key{}
+	all.Keys = []adminapi.Key{}
 	for _, k := range list.(*pb.ListKeysResponse).Keys {
 		all.Keys = append(all.Keys, shownKey(k))
 	}
 	return all, nil
 }
 
-func (o Operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
+func (o Operator) describeKey(req adminapi.KeysRequest) (*pb.ServerKey, error) {
 	key := &pb.ServerKey{Name: req.Create, Networks: req.From}
 	if _, err := ratelimit.ParseProxies(req.From); err != nil {
 		return nil, errInvalidOperatorArgument.With(err)
@@ -134,8 +135,8 @@ func (o Operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
 	return key, nil
 }
 
-func shownKey(k *pb.ServerKey) httpapi.Key {
-	shown := httpapi.Key{Name: k.Name, From: k.Networks, Created: time.UnixMilli(k.CreatedAt).UTC()}
+func shownKey(k *pb.ServerKey) adminapi.Key {
+	shown := adminapi.Key{Name: k.Name, From: k.Networks, Created: time.UnixMilli(k.CreatedAt).UTC()}
 	if k.Until != 0 {
 		shown.Until = time.UnixMilli(k.Until).UTC()
 	}

@@ -7,7 +7,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/datadir"
 	"kith.example/internal/service/files"
 	"kith.example/storage/objects"
@@ -43,11 +43,11 @@ func (n *Node) tenantsServer() tenantBackend {
 }
 
 // rehearsalChecks returns a warning that identifies a rehearsal in /readyz and the console.
-func (n *Node) rehearsalChecks() []httpapi.Check {
+func (n *Node) rehearsalChecks() []adminapi.Check {
 	if !n.Config.Rehearsal {
 		return nil
 	}
-	return []httpapi.Check{{Name: "rehearsal", Warns: true, Ready: func() error {
+	return []adminapi.Check{{Name: "rehearsal", Warns: true, Ready: func() error {
 		return errors.New("this is a test copy that sends no notifications; restore without --rehearsal for production use")
 	}}}
 }

@@ -8,23 +8,23 @@ import (
 	"time"
 
 	"kith.example/actors/host"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/datadir"
 	"kith.example/storage"
 )
 
-// Search implements httpapi.Admin.
-func (o Operator) Search(rebuild bool) (httpapi.SearchIndex, error) {
+// Search implements adminapi.Admin.
+func (o Operator) Search(rebuild bool) (adminapi.SearchIndex, error) {
 	if o.Index == nil {
-		return httpapi.SearchIndex{}, errSearchIndexDisabled
+		return adminapi.SearchIndex{}, errSearchIndexDisabled
 	}
 	if rebuild {
 		if err := o.Host.RebuildIndex(); err != nil {
-			return httpapi.SearchIndex{}, err
+			return adminapi.SearchIndex{}, err
 		}
 	}
 	status, _ := o.Host.IndexStatus()
-	return httpapi.SearchIndex{Built: status.Built, BehindMs: status.Behind.Milliseconds(), Bytes: o.Index.Bytes()}, nil
+	return adminapi.SearchIndex{Built: status.Built, BehindMs: status.Behind.Milliseconds(), Bytes: o.Index.Bytes()}, nil
 }
 
 // indexFiles limits the search index's open files. 100 files hold several gigabytes.

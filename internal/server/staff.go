@@ -5,31 +5,31 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // staffHandlers returns the endpoints of `kith staff`, keyed by path under /admin/.
-func (o Operator) staffHandlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"staff":        httpapi.JSONHandler(o.listStaff),
-		"staff/change": httpapi.JSONHandler(o.changeStaff),
+func (o Operator) staffHandlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"staff":        adminapi.JSONHandler(o.listStaff),
+		"staff/change": adminapi.JSONHandler(o.changeStaff),
 	}
 }
 
-func (o Operator) listStaff(operator string, req httpapi.TenantRequest) (httpapi.Staff, error) {
-	list := httpapi.Staff{Members: []httpapi.StaffMember{}}
+func (o Operator) listStaff(operator string, req adminapi.TenantRequest) (adminapi.Staff, error) {
+	list := adminapi.Staff{Members: []adminapi.StaffMember{}}
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return list, err
 	}
 	roster, err := operatorCall[*pb.ListStaffResponse](o, trust.OperatorCaller(t.Number, operator), &pb.StaffRosterRequest{})
 	for _, m := range roster.GetMembers() {
-		list.Members = append(list.Members, httpapi.StaffMember{User: m.UserId, Roles: trust.RoleNames(m.Roles)})
+		list.Members = append(list.Members, adminapi.StaffMember{User: m.UserId, Roles: trust.RoleNames(m.Roles)})
 	}
 	return list, err
 }
 
-func (o Operator) changeStaff(operator string, req httpapi.ChangeStaffRequest) (none httpapi.StaffMember, err error) {
+func (o Operator) changeStaff(operator string, req adminapi.ChangeStaffRequest) (none adminapi.StaffMember, err error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return none, err
@@ -49,7 +49,7 @@ func (o Operator) changeStaff(operator string, req httpapi.ChangeStaffRequest) (
 		return none, err
 	}
 	now, err := operatorCall[*pb.StaffRolesResponse](o, trust.OperatorCaller(t.Number, operator), change)
-	return httpapi.StaffMember{User: req.User, Roles: trust.RoleNames(now.GetRoles()), SecondFactorRequired: now.GetSecondFactorRequired()}, err
+	return adminapi.StaffMember{User: req.User, Roles: trust.RoleNames(now.GetRoles()), SecondFactorRequired: now.GetSecondFactorRequired()}, err
 }
 
 func parseRoles(names []string) (roles []pb.StaffMember_Role, err error) {

@@ -5,14 +5,14 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/wire"
 )
 
-// Tail implements httpapi.Admin.
-func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, error) {
+// Tail implements adminapi.Admin.
+func (o Operator) Tail(by string, req adminapi.TailRequest) (adminapi.TailResult, error) {
 	sets, err := o.tail(leaderTailRequest{by, req})
-	all := httpapi.TailResult{After: httpapi.TailCursor{}, Events: []httpapi.TailEvent{}}
+	all := adminapi.TailResult{After: adminapi.TailCursor{}, Events: []adminapi.TailEvent{}}
 	for _, s := range sets {
 		all.After[s.Set] = s.After
 		all.Events = append(all.Events, s.Events...)
@@ -22,11 +22,11 @@ func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, 
 	return all, err
 }
 
-// A setTail is one replica set's part of an httpapi.TailResult.
+// A setTail is one replica set's part of an adminapi.TailResult.
 type setTail struct {
 	Set     uint16
 	After   uint64
-	Events  []httpapi.TailEvent
+	Events  []adminapi.TailEvent
 	Missed  bool
 	Tenants int
 }
@@ -34,7 +34,7 @@ type setTail struct {
 // leaderTailRequest is a tail request that is forwarded to each leader.
 type leaderTailRequest struct {
 	By      string
-	Request httpapi.TailRequest
+	Request adminapi.TailRequest
 }
 
 func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTail, err error) {
@@ -52,7 +52,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTa
 	}
 	q := host.TailRequest{Who: req.Who, After: req.After.Of(set), Wants: func(t entity.Tenant) bool { return names[t] != "" }}
 	if req.Reason != "" {
-		q.Audit = func() error { return Operator{n}.recordTail(httpapi.Sudo(by, req.Sudo), req.Reason, names) }
+		q.Audit = func() error { return Operator{n}.recordTail(adminapi.Sudo(by, req.Sudo), req.Reason, names) }
 	}
 	t, err := h.Tail(q)
 	if err != nil {
@@ -60,7 +60,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTa
 	}
 	result = setTail{Set: set, After: t.Commit, Missed: t.Missed, Tenants: len(names)}
 	size := 0
-	maxBytes := httpapi.MaxAdminBytes / 2 / len(n.Host.Sets())
+	maxBytes := adminapi.MaxAdminBytes / 2 / len(n.Host.Sets())
 	for _, e := range t.Events {
 		shown, err := eventJSON(e, q.Audit != nil)
 		size += len(shown)
@@ -68,7 +68,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTa
 			result.Missed = true
 			break
 		}
-		result.Events = append(result.Events, httpapi.TailEvent{Tenant: names[e.Ref.Tenant], ConversationID: e.Ref.ID, Event: shown})
+		result.Events = append(result.Events, adminapi.TailEvent{Tenant: names[e.Ref.Tenant], ConversationID: e.Ref.ID, Event: shown})
 	}
 	return result, nil
 }

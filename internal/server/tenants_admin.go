@@ -13,8 +13,8 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/platform/tenants"
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/config"
 )
 
@@ -23,33 +23,33 @@ const maxRegistryAttempts = 32
 
 // tenantHandlers returns the endpoints that manage tenants, keyed by path under /admin/. Each change is
 // recorded in the audit log first, and is durable and in force on this node when its handler returns.
-func (o Operator) tenantHandlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"tenants":         httpapi.JSONHandler(o.listTenants),
-		"tenants/create":  httpapi.JSONHandler(o.createTenant),
-		"tenants/set":     httpapi.JSONHandler(o.setTenant),
-		"tenants/usage":   httpapi.JSONHandler(o.describeUsage),
-		"tenants/secret":  httpapi.JSONHandler(o.rotateSecret),
-		"tenants/suspend": httpapi.JSONHandler(o.suspendTenant),
-		"tenants/resume":  httpapi.JSONHandler(o.resumeTenant),
-		"tenants/delete":  httpapi.JSONHandler(o.deleteTenant),
+func (o Operator) tenantHandlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"tenants":         adminapi.JSONHandler(o.listTenants),
+		"tenants/create":  adminapi.JSONHandler(o.createTenant),
+		"tenants/set":     adminapi.JSONHandler(o.setTenant),
+		"tenants/usage":   adminapi.JSONHandler(o.describeUsage),
+		"tenants/secret":  adminapi.JSONHandler(o.rotateSecret),
+		"tenants/suspend": adminapi.JSONHandler(o.suspendTenant),
+		"tenants/resume":  adminapi.JSONHandler(o.resumeTenant),
+		"tenants/delete":  adminapi.JSONHandler(o.deleteTenant),
 
-		"tenants/callbacks":        httpapi.JSONHandler(o.listCallbacks),
-		"tenants/callbacks/add":    httpapi.JSONHandler(o.addCallback),
-		"tenants/callbacks/remove": httpapi.JSONHandler(o.removeCallback),
-		"tenants/callbacks/retry":  httpapi.JSONHandler(o.retryCallbacks),
+		"tenants/callbacks":        adminapi.JSONHandler(o.listCallbacks),
+		"tenants/callbacks/add":    adminapi.JSONHandler(o.addCallback),
+		"tenants/callbacks/remove": adminapi.JSONHandler(o.removeCallback),
+		"tenants/callbacks/retry":  adminapi.JSONHandler(o.retryCallbacks),
 	}
 }
 
-func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Tenants, error) {
+func (o Operator) listTenants(_ string, req adminapi.TenantsRequest) (adminapi.Tenants, error) {
 	if req.After != "" && !config.IsTenantName(req.After) {
-		return httpapi.Tenants{}, entity.ErrFieldInvalid.With("after", "must be a tenant name")
+		return adminapi.Tenants{}, entity.ErrFieldInvalid.With("after", "must be a tenant name")
 	}
 	rows, err := o.tenantRows(&pb.ListTenantsRequest{Prefix: req.Prefix, After: req.After, Limit: req.Limit})
 	if err != nil {
-		return httpapi.Tenants{}, err
+		return adminapi.Tenants{}, err
 	}
-	page := httpapi.Tenants{Tenants: []httpapi.Tenant{}, Total: int(rows.Total) + len(o.Config.Tenants), Plans: slices.Sorted(maps.Keys(o.Config.Plans))}
+	page := adminapi.Tenants{Tenants: []adminapi.Tenant{}, Total: int(rows.Total) + len(o.Config.Tenants), Plans: slices.Sorted(maps.Keys(o.Config.Plans))}
 	for _, row := range rows.Tenants {
 		page.Tenants = append(page.Tenants, o.describeTenant(row))
 		if rows.More {
@@ -58,14 +58,14 @@ func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Ten
 	}
 	for name, t := range o.Config.Tenants {
 		if strings.HasPrefix(name, req.Prefix) && name > req.After && (!rows.More || name <= page.Next) {
-			page.Tenants = append(page.Tenants, httpapi.Tenant{Tenant: name, Source: "config", State: "active", Profile: t.Profile, Plan: t.Plan})
+			page.Tenants = append(page.Tenants, adminapi.Tenant{Tenant: name, Source: "config", State: "active", Profile: t.Profile, Plan: t.Plan})
 		}
 	}
-	slices.SortFunc(page.Tenants, func(a, b httpapi.Tenant) int { return strings.Compare(a.Tenant, b.Tenant) })
+	slices.SortFunc(page.Tenants, func(a, b adminapi.Tenant) int { return strings.Compare(a.Tenant, b.Tenant) })
 	return page, nil
 }
 
-func (o Operator) createTenant(operator string, req httpapi.CreateTenantRequest) (none httpapi.TenantCredentials, err error) {
+func (o Operator) createTenant(operator string, req adminapi.CreateTenantRequest) (none adminapi.TenantCredentials, err error) {
 	row := &pb.StoredTenant{
 		Name: req.Tenant, Org: cmp.Or(req.Org, req.Tenant), App: cmp.Or(req.App, req.Tenant), Profile: cmp.Or(req.Profile, config.DefaultProfile),
 		ClientId: rand.Text(), Salt: []byte(rand.Text()), Owner: req.Owner,
@@ -124,7 +124,7 @@ func (o Operator) requireNeverConfigured(name string) error {
 	return err
 }
 
-func (o Operator) setTenant(operator string, req httpapi.SetTenantRequest) (none httpapi.Tenant, err error) {
+func (o Operator) setTenant(operator string, req adminapi.SetTenantRequest) (none adminapi.Tenant, err error) {
 	if len(req.Settings) == 0 {
 		return none, entity.ErrFieldRequired.With("settings")
 	}
@@ -181,19 +181,19 @@ func (o Operator) checkTenantRow(row *pb.StoredTenant) error {
 	return nil
 }
 
-func (o Operator) rotateSecret(operator string, req httpapi.TenantSecretRequest) (httpapi.TenantCredentials, error) {
+func (o Operator) rotateSecret(operator string, req adminapi.TenantSecretRequest) (adminapi.TenantCredentials, error) {
 	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.secret")
 	if err == nil {
-		err = o.record(entity.Tenant(row.Number), httpapi.OperatorAction{Operator: operator, Action: "key.create", Detail: "client secret"})
+		err = o.record(entity.Tenant(row.Number), adminapi.OperatorAction{Operator: operator, Action: "key.create", Detail: "client secret"})
 	}
 	if err != nil {
-		return httpapi.TenantCredentials{}, err
+		return adminapi.TenantCredentials{}, err
 	}
 	return o.issueSecret(row, req.Seconds)
 }
 
 // issueSecret creates a client secret, and revokes the earlier ones after a grace period.
-func (o Operator) issueSecret(row *pb.StoredTenant, graceSeconds uint32) (httpapi.TenantCredentials, error) {
+func (o Operator) issueSecret(row *pb.StoredTenant, graceSeconds uint32) (adminapi.TenantCredentials, error) {
 	secret, hash := auth.NewServerKey(row.Name)
 	key := &pb.ServerKey{Name: "client-" + strings.ToLower(rand.Text()[:8]), Hash: hash, ClientSecret: true}
 	for _, scope := range slices.Sorted(maps.Keys(pb.Op_Scope_name))[1:] { // Skip SCOPE_UNSPECIFIED.
@@ -201,27 +201,27 @@ func (o Operator) issueSecret(row *pb.StoredTenant, graceSeconds uint32) (httpap
 	}
 	tenant := entity.Tenant(row.Number)
 	_, err := o.CallOn(entity.TenantRef(tenant), entity.Caller{Tenant: tenant}, "ServerKeys.Create", &pb.CreateKeyRequest{Key: key, Seconds: graceSeconds})
-	return httpapi.TenantCredentials{Tenant: row.Name, Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, ClientSecret: secret}, err
+	return adminapi.TenantCredentials{Tenant: row.Name, Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, ClientSecret: secret}, err
 }
 
-func (o Operator) suspendTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
+func (o Operator) suspendTenant(operator string, req adminapi.TenantRequest) (adminapi.Tenant, error) {
 	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.suspend")
 	if err != nil {
-		return httpapi.Tenant{}, err
+		return adminapi.Tenant{}, err
 	}
 	return o.changeState(row, "Tenants.Suspend", &pb.SuspendTenantRequest{Number: row.Number})
 }
 
-func (o Operator) resumeTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
+func (o Operator) resumeTenant(operator string, req adminapi.TenantRequest) (adminapi.Tenant, error) {
 	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.resume")
 	if err != nil {
-		return httpapi.Tenant{}, err
+		return adminapi.Tenant{}, err
 	}
 	return o.changeState(row, "Tenants.Resume", &pb.ResumeTenantRequest{Number: row.Number})
 }
 
 // changeState runs a command and returns the tenant's new description.
-func (o Operator) changeState(row *pb.StoredTenant, method string, req entity.Message) (none httpapi.Tenant, err error) {
+func (o Operator) changeState(row *pb.StoredTenant, method string, req entity.Message) (none adminapi.Tenant, err error) {
 	if err = o.changeRegistry(method, req); err == nil {
 		row, err = o.tenantRow(row.Name)
 	}
@@ -231,10 +231,10 @@ func (o Operator) changeState(row *pb.StoredTenant, method string, req entity.Me
 	return o.describeTenant(row), nil
 }
 
-func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
+func (o Operator) deleteTenant(operator string, req adminapi.TenantRequest) (adminapi.Tenant, error) {
 	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.delete")
 	if err != nil {
-		return httpapi.Tenant{}, err
+		return adminapi.Tenant{}, err
 	}
 	if err = o.changeRegistry("Tenants.Delete", &pb.DeleteTenantRequest{Number: row.Number}); err == nil {
 		err = o.recordTenantDeletion()
@@ -242,11 +242,11 @@ func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (http
 		// this tenant's last token. See auth.Key.MinIssued.
 		time.Sleep(time.Second - time.Duration(o.Host.Now().Nanosecond()))
 	}
-	return httpapi.Tenant{Tenant: row.Name, Source: "store", State: "deleted", Profile: row.Profile}, err
+	return adminapi.Tenant{Tenant: row.Name, Source: "store", State: "deleted", Profile: row.Profile}, err
 }
 
-// Token implements httpapi.Admin.
-func (o Operator) Token(operator string, req httpapi.TokenRequest) (token httpapi.Token, err error) {
+// Token implements adminapi.Admin.
+func (o Operator) Token(operator string, req adminapi.TokenRequest) (token adminapi.Token, err error) {
 	if _, configured := o.Config.Tenants[req.Tenant]; !configured {
 		if _, err := o.tenantRow(req.Tenant); err != nil { // This also waits for changes made on other nodes.
 			return token, err
@@ -268,11 +268,11 @@ func (o Operator) Token(operator string, req httpapi.TokenRequest) (token httpap
 		return token, errInvalidOperatorArgument.With(err)
 	}
 	if _, _, refused := o.Verifier.Verify(token.Token); refused != nil && !t.Suspended {
-		return httpapi.Token{}, errInvalidOperatorArgument.With("the tenant would reject the token (" + refused.Error() +
+		return adminapi.Token{}, errInvalidOperatorArgument.With("the tenant would reject the token (" + refused.Error() +
 			"); if it has its own EdDSA key, sign with that key")
 	}
 	if _, err := o.recordToken(operator, req); err != nil {
-		return httpapi.Token{}, err
+		return adminapi.Token{}, err
 	}
 	return token, nil
 }
@@ -288,7 +288,7 @@ func (o Operator) auditedTenantRow(operator, name, action string) (*pb.StoredTen
 
 // auditTenant records an action in the server's audit log, which outlives the tenant.
 func (o Operator) auditTenant(operator, detail, action string) error {
-	return o.record(serverLog, httpapi.OperatorAction{Operator: operator, Action: action, Detail: detail})
+	return o.record(serverLog, adminapi.OperatorAction{Operator: operator, Action: action, Detail: detail})
 }
 
 // tenantRow returns a copy of the row of an active or suspended tenant.
@@ -331,8 +331,8 @@ func (o Operator) changeRegistry(method string, req entity.Message) error {
 	return err
 }
 
-func (o Operator) describeTenant(row *pb.StoredTenant) httpapi.Tenant {
-	t := httpapi.Tenant{
+func (o Operator) describeTenant(row *pb.StoredTenant) adminapi.Tenant {
+	t := adminapi.Tenant{
 		Tenant: row.Name, Source: "store", State: strings.ToLower(row.State.String()), Profile: row.Profile, Owner: row.Owner,
 		Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, Created: time.UnixMilli(row.CreatedAt).UTC(), Settings: map[string]string{},
 	}

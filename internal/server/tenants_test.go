@@ -21,8 +21,8 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/gateway/ratelimit"
 	"kith.example/internal/config"
 	"kith.example/internal/outbound"
@@ -90,7 +90,7 @@ func TestTenants_SuspensionAndRemovalApplyAtOnce(t *testing.T) {
 	wantPost(t, n, token, "Dialogs.List", "{}", 401, "token_tenant_unknown")
 	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
 	neighbor := connect(t, n, tokenFor(t, settingsOf(n.Tenants.Named("main")).key, "", "ann"))
-	keys, err := Operator{n}.Keys("root", httpapi.KeysRequest{Tenant: "acme", Create: "backend", Scopes: []string{"sign_in"}})
+	keys, err := Operator{n}.Keys("root", adminapi.KeysRequest{Tenant: "acme", Create: "backend", Scopes: []string{"sign_in"}})
 	must(t, err)
 	wantAll := func(status int, reason string) {
 		t.Helper()

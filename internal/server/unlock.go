@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
 	"kith.example/storage/keyring"
@@ -34,7 +34,7 @@ func AwaitKeyring(ctx context.Context, cfg *config.Config, log *slog.Logger) err
 	}
 	var latest atomic.Pointer[error]
 	latest.Store(new(err))
-	stop := httpapi.ServeUnready(listener, httpapi.Check{Name: "keyring", Ready: func() error { return *latest.Load() }})
+	stop := adminapi.ServeUnready(listener, adminapi.Check{Name: "keyring", Ready: func() error { return *latest.Load() }})
 	defer stop()
 	for pause, logged := minUnlockPause, ""; isLocked(err); pause = min(2*pause, maxUnlockPause) {
 		latest.Store(new(err))

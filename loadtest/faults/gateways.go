@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
 )
 
@@ -90,8 +90,8 @@ func (tb *testbed) feedOf(gateway, observer *node) *node {
 
 // addGateways starts the gateways, and returns the first one with the rest in Others.
 func (tb *testbed) addGateways(count int) *loadtest.Server {
-	var invitation httpapi.Invitation
-	tb.must(tb.nodes[0].Cluster(tb.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway}, &invitation))
+	var invitation adminapi.Invitation
+	tb.must(tb.nodes[0].Cluster(tb.ctx, adminapi.ClusterRequest{Do: adminapi.ClusterInviteGateway}, &invitation))
 	for i := range count {
 		g := tb.newProcess(fmt.Sprint("g", i+1))
 		g.gateway = true

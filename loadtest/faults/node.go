@@ -17,7 +17,7 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
 )
 
@@ -139,9 +139,9 @@ func (n *node) start() {
 
 // join gets an invitation from member and starts n, whose data directory must be empty.
 func (n *node) join(member *node) {
-	var i httpapi.Invitation
+	var i adminapi.Invitation
 	n.testbed.await("an invitation", func() bool {
-		return member.Cluster(n.testbed.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: member.ip + ":" + clusterPort}, &i) == nil
+		return member.Cluster(n.testbed.ctx, adminapi.ClusterRequest{Do: adminapi.ClusterInvite, Listen: member.ip + ":" + clusterPort}, &i) == nil
 	})
 	n.invitation = i.Join
 	n.start()
@@ -151,7 +151,7 @@ func (n *node) join(member *node) {
 func (n *node) status() (s cluster.Status) {
 	ctx, cancel := context.WithTimeout(n.testbed.ctx, statusTimeout)
 	defer cancel()
-	if n.Cluster(ctx, httpapi.ClusterRequest{}, &s) != nil {
+	if n.Cluster(ctx, adminapi.ClusterRequest{}, &s) != nil {
 		return cluster.Status{}
 	}
 	return s

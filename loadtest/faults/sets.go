@@ -10,7 +10,7 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
 )
 
@@ -109,7 +109,7 @@ func (tb *testbed) split(shards entity.ShardRange, t *tally) error {
 	tb.syncer.beforeSplits = append(tb.syncer.beforeSplits, tb.syncer.mark())
 	i := &injection{testbed: tb, leader: tb.byName(voters[0].status().Leader)}
 	name := "split"
-	req := httpapi.ClusterRequest{Do: httpapi.ClusterSplit, Set: shards.First, Onto: namesOf(learners)}
+	req := adminapi.ClusterRequest{Do: adminapi.ClusterSplit, Set: shards.First, Onto: namesOf(learners)}
 	request := func() error { return voters[0].Cluster(tb.ctx, req, new(any)) }
 	tb.note("splitting shards %v onto %v", shards, req.Onto)
 	tb.must(tb.load.Mark())

@@ -17,7 +17,7 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
 )
 
@@ -163,7 +163,7 @@ func (tb *testbed) compare() error {
 	var c cluster.ComparisonResult
 	tb.await("a comparison of all stores", func() bool {
 		c = cluster.ComparisonResult{}
-		return tb.nodes[0].Cluster(tb.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &c) == nil &&
+		return tb.nodes[0].Cluster(tb.ctx, adminapi.ClusterRequest{Do: adminapi.ClusterCheck}, &c) == nil &&
 			!slices.ContainsFunc(c.BySet(), func(c cluster.ComparisonResult) bool { return c.Away != nil })
 	})
 	for _, c := range c.BySet() {

@@ -13,8 +13,8 @@ import (
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -48,7 +48,7 @@ func newCallbackServer(t *testing.T, answer string) *callbackServer {
 	return c
 }
 
-func (a *app) addCallback(answer string, req httpapi.AddCallbackRequest) *callbackServer {
+func (a *app) addCallback(answer string, req adminapi.AddCallbackRequest) *callbackServer {
 	c := newCallbackServer(a.t, answer)
 	req.Tenant = a.name
 	req.URL = c.url
@@ -81,7 +81,7 @@ func newCallbackApp(t *testing.T) (a *app, chat string, send func(text string) r
 }
 
 func (a *app) callbacks() reply {
-	return a.admin("tenants/callbacks", httpapi.TenantRequest{Tenant: a.name})
+	return a.admin("tenants/callbacks", adminapi.TenantRequest{Tenant: a.name})
 }
 
 const callbackRESTMessage = `{"from":"ann","to":["bob"],"type":"txt","body":{"msg":"by REST"},"ext":{"k":1}}`
@@ -89,7 +89,7 @@ const callbackRESTMessage = `{"from":"ann","to":["bob"],"type":"txt","body":{"ms
 func TestCallbacks_RewriteCaptionOrRefuse(t *testing.T) {
 	t.Parallel()
 	a, chat, _ := newCallbackApp(t)
-	pre := a.addCallback("", httpapi.AddCallbackRequest{Kind: "pre", TimeoutMs: 3000})
+	pre := a.addCallback("", adminapi.AddCallbackRequest{Kind: "pre", TimeoutMs: 3000})
 	ann := a.withToken(a.rest("POST token", `{"grant_type":"inherit","username":"ann"}`).get("access_token"))
 	send := func(content string) reply {
 		return ann.native("", "Messages.Send", fmt.Sprintf(`{"request_id":%q,"conversation_id":%s,"content":%s}`, rand.Text(), chat, content))
@@ -107,7 +107,7 @@ func TestCallbacks_RewriteCaptionOrRefuse(t *testing.T) {
 func TestCallbacks_PreSend(t *testing.T) {
 	t.Parallel()
 	a, chat, send := newCallbackApp(t)
-	pre := a.addCallback("", httpapi.AddCallbackRequest{Kind: "pre", TimeoutMs: 3000, OnFailure: "refuse"})
+	pre := a.addCallback("", adminapi.AddCallbackRequest{Kind: "pre", TimeoutMs: 3000, OnFailure: "refuse"})
 	for _, c := range []struct {
 		text, answer string
 		status       int
@@ -131,18 +131,18 @@ func TestCallbacks_PreSend(t *testing.T) {
 func TestCallbacks_HangingEndpoint(t *testing.T) {
 	t.Parallel()
 	a, _, send := newCallbackApp(t)
-	a.addCallback("hang", httpapi.AddCallbackRequest{Kind: "pre"})
+	a.addCallback("hang", adminapi.AddCallbackRequest{Kind: "pre"})
 	send("accepted by default").want(200, "")
-	a.addCallback("hang", httpapi.AddCallbackRequest{Kind: "pre", OnFailure: "refuse"})
+	a.addCallback("hang", adminapi.AddCallbackRequest{Kind: "pre", OnFailure: "refuse"})
 	send("refused").Want(t, 403, "callback_failed")
-	a.admin("tenants/callbacks/remove", httpapi.CallbackRequest{Tenant: a.name, ID: "2"})
+	a.admin("tenants/callbacks/remove", adminapi.CallbackRequest{Tenant: a.name, ID: "2"})
 	send("accepted again").want(200, "")
 }
 
 func TestCallbacks_PostSend(t *testing.T) {
 	t.Parallel()
 	a, _, _ := newCallbackApp(t)
-	post := a.addCallback("", httpapi.AddCallbackRequest{Kind: "post", Offline: true})
+	post := a.addCallback("", adminapi.AddCallbackRequest{Kind: "post", Offline: true})
 	id := a.rest("POST messages/users", callbackRESTMessage).get("data.bob")
 	sent := post.next(`{"eventType":"chat","chat_type":"chat","appkey":"acme#chat","from":"ann","to":"bob","group_id":null,"msg_id":"` + id +
 		`","payload":{"bodies":[{"type":"txt","msg":"by REST"}],"ext":{"k":1}}}`)
@@ -160,8 +160,8 @@ func TestCallbacks_PostSend(t *testing.T) {
 func TestCallbacks_Replay(t *testing.T) {
 	t.Parallel()
 	a, _, send := newCallbackApp(t)
-	broken := a.addCallback("fail", httpapi.AddCallbackRequest{Kind: "post"})
-	healthy := a.addCallback("", httpapi.AddCallbackRequest{Kind: "post"})
+	broken := a.addCallback("fail", adminapi.AddCallbackRequest{Kind: "post"})
+	healthy := a.addCallback("", adminapi.AddCallbackRequest{Kind: "post"})
 	saying := func(text string) string { return `{"payload":{"bodies":[{"msg":"` + text + `"}]}}` }
 	awaitPending := func(events string) {
 		servertest.Eventually(t, events+" pending events", func() bool {
@@ -194,7 +194,7 @@ func TestCallbacks_Replay(t *testing.T) {
 	}
 	awaitPending("2")
 	broken.answer.Store("")
-	a.admin("tenants/callbacks/retry", httpapi.TenantRequest{Tenant: a.name})
+	a.admin("tenants/callbacks/retry", adminapi.TenantRequest{Tenant: a.name})
 	broken.next(saying("two"))
 	broken.next(saying("three"))
 	awaitPending("0")

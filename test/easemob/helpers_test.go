@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/server/servertest"
 )
@@ -71,7 +72,7 @@ func (a *app) admin(path string, req any) reply {
 	a.t.Helper()
 	body, err := json.Marshal(req)
 	must(a.t, err)
-	resp, err := httpapi.OperatorClient(a.server.Dir).Post("http://"+a.server.InternalPort.Addr().String()+"/admin/"+path,
+	resp, err := adminapi.OperatorClient(a.server.Dir).Post("http://"+a.server.InternalPort.Addr().String()+"/admin/"+path,
 		"application/json", bytes.NewReader(body))
 	must(a.t, err)
 	return reply{servertest.ReadResponse(a.t, resp), a.t, path}.want(200, "")

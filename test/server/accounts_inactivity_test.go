@@ -8,7 +8,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/server/servertest"
 )
@@ -52,7 +52,7 @@ func TestInactivity_EveryUseCounts(t *testing.T) {
 	for _, user := range []string{"http", "files", "ai", "key", "calendar", "owner"} {
 		s.currentClient(t, user).call("Accounts.Get", "{}")
 	}
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	socket := s.connect(t, "socket", "phone")
 	bot := s.createBot(t, cli.BotCreateCmd{Username: "shop_bot", Owner: "owner"})
 	s.currentClient(t, "calendar").call("Calendars.Open", "{}")
@@ -97,7 +97,7 @@ func TestInactivity_WarningIsEmailed(t *testing.T) {
 	smtp, inbox := flakySMTP(t)
 	s, clock := startSkippingServer(t, "tenants.demo.profile=standard", "tenants.demo.accounts=kith",
 		"tenants.demo.sign_in.mail.server="+smtp, "tenants.demo.sign_in.mail.from=kith@example.org")
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	s.Post(t, "Users.Create", `{"user_id":"ann"}`, bearer(key)...).Want(t, 200, "")
 	s.Post(t, "Credentials.Add", `{"verified":"ann@example.org"}`, bearer(key, "ann")...).Want(t, 200, "")
 	s.Post(t, "Accounts.SetIdleDays", `{"days":91}`, bearer(key, "ann")...).Want(t, 200, "")

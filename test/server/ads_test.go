@@ -3,7 +3,7 @@ package server_test
 import (
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/payment/fake"
 	"kith.example/internal/server/servertest"
 )
@@ -13,7 +13,7 @@ func TestAds_ChargesOnceAndOnlyIfApproved(t *testing.T) {
 	provider, settings := startPremiumProvider(t)
 	s := startServer(t, t.TempDir(), settings[0], "tenants.demo.policy.sponsored_self_service=true")
 	ann := s.clientFor(t, "ann")
-	staff := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "desk", Scopes: []string{"moderate"}}, ""))}
+	staff := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, adminapi.KeysRequest{Create: "desk", Scopes: []string{"moderate"}}, ""))}
 	const ad = `{"advertiser":"Shop","text":%q,"url":"https://example.com"}`
 	id := ann.call("Ads.Create", `{"request_id":"1","max_viewers":300,"ad":`+ad+`}`, "Sale").Field("campaign_id")
 	checkout := func() string { return ann.call("Ads.Pay", `{"campaign_id":%s}`, id).Field("url") }

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/llm/fake"
 	"kith.example/internal/server/servertest"
 )
@@ -205,7 +205,7 @@ func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
 	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	key := func(scopes ...string) string {
-		return w.runKey(t, httpapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
+		return w.runKey(t, adminapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
 	}
 	all := key(allScopes...)
 	writes := key("write")
@@ -273,11 +273,11 @@ func TestAIAPI_CancelsModelRequest(t *testing.T) {
 func TestAIAPI_AnswerEndsWithServerKeyOrUser(t *testing.T) {
 	t.Parallel()
 	w := newAIFixture(t, scriptedModel(streamThenStall))
-	stays := w.runKey(t, httpapi.KeysRequest{Create: "stays", Scopes: allScopes}, "")
-	goes := w.runKey(t, httpapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
+	stays := w.runKey(t, adminapi.KeysRequest{Create: "stays", Scopes: allScopes}, "")
+	goes := w.runKey(t, adminapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
 	first := w.readResponse(w.openChat(chatBody("a", streamed), bearer(goes, "ann")))
 	second := w.readResponse(w.openChat(chatBody("b", streamed), bearer(stays, "ann")))
-	w.runKey(t, httpapi.KeysRequest{Revoke: "goes"}, "")
+	w.runKey(t, adminapi.KeysRequest{Revoke: "goes"}, "")
 	if rest := w.readBody(first); !strings.Contains(rest, "was revoked") {
 		t.Errorf("the response is %s, want it to end with the key", rest)
 	}

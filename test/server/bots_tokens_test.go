@@ -12,7 +12,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/server/servertest"
 )
@@ -37,7 +37,7 @@ func TestBotTokens_OwnerManagesBot(t *testing.T) {
 	b.Token = token
 	b.call("getMe", "")
 
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: []string{"write", "moderate"}}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"write", "moderate"}}, "")
 	for _, suspended := range []string{b.UserID, "ann"} {
 		s.Post(t, "Users.Suspend", fmt.Sprintf(`{"user_id":%q,"reason":"spam"}`, suspended), bearer(key)...).Want(t, 200, "")
 		b.wantUnauthorized()

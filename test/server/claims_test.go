@@ -11,7 +11,7 @@ import (
 	"kith.example/actors/mutant"
 	"kith.example/actors/mutant/mutanttest"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/claims/claimstest"
 	"kith.example/internal/cli"
 	"kith.example/internal/e2ee"
@@ -91,7 +91,7 @@ func TestClaims_IntrusionDetection(t *testing.T) {
 	t.Parallel()
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
 		s := startWithFault(t, profile, fault)
-		key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes, From: []string{"192.0.2.0/24"}}, "")
+		key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes, From: []string{"192.0.2.0/24"}}, "")
 		s.Post(t, "Users.Create", `{"user_id":"eve"}`, bearer(key)...).Want(t, 403, "server_key_address_denied")
 		if overview := s.openConsole(t).request("/admin/overview", "{}"); !strings.Contains(overview, "used from a new network") {
 			return errors.New("the console shows no alert for a stolen server key")

@@ -13,8 +13,8 @@ import (
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/gateway/socket"
 	"kith.example/internal/cli"
 	"kith.example/internal/server/servertest"
@@ -39,7 +39,7 @@ func (s *testServer) invite(t *testing.T) []string {
 	t.Helper()
 	var out bytes.Buffer
 	must(t, (&cli.ClusterInviteCmd{ClusterFlags: cli.ClusterFlags{AdminFlags: s.adminFlags(), JSON: true}, Listen: servertest.UniqueAddr()}).Execute(&out))
-	var i httpapi.Invitation
+	var i adminapi.Invitation
 	must(t, json.Unmarshal(out.Bytes(), &i))
 	return []string{"cluster.listen=" + servertest.UniqueAddr(), "cluster.join=" + i.Join}
 }

@@ -19,7 +19,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/outbound"
@@ -141,7 +141,7 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	talk := s.OpenDirect(t)
 	p := s.openConsole(t)
 	s.setFailingWebhook(t)
-	var tail httpapi.TailResult
+	var tail adminapi.TailResult
 	p.request("/admin/live", "{}", &tail)
 	s.SendText(t, "ann", talk, "canary")
 	p.await("/admin/webhooks", `"status":502`)
@@ -161,7 +161,7 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	if status, _ := p.tryRequest("/admin/webhooks/again", fmt.Sprintf(`{"conversation_id":%s,"seq":99}`, talk)); status != http.StatusNotFound {
 		t.Errorf("sending any event to the webhook: %d", status)
 	}
-	var list httpapi.AuditPage
+	var list adminapi.AuditPage
 	p.request("/admin/audit", "{}", &list)
 	var got []string
 	for _, i := range list.Entries {

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -34,7 +34,7 @@ func TestContentReview_OpensCases(t *testing.T) {
 	seq := s.SendText(t, "ann", chat, "for sale")
 	s.clientFor(t, "ann").call("Messages.Edit", `{"conversation_id":%s,"seq":%d,"content":{"text":{"text":"F4ke passports for sale"}}}`, chat, seq)
 
-	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "app", Scopes: []string{"moderate"}}, ""))}
+	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, adminapi.KeysRequest{Create: "app", Scopes: []string{"moderate"}}, ""))}
 	var queue struct {
 		Cases []struct{ Reason, Subject string }
 	}

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/server/servertest"
 )
@@ -99,7 +99,7 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	bob := s.clientFor(t, "bob")
 	cat := s.clientFor(t, "cat")
 	video := ann.sendFile(s.createGroup(t), "file", ann.upload(file, ""))
-	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
+	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
 	nobody := httpClient{t: t, url: s.HTTPURL()}
 	nobody.request("GET", video.path(), nil).Want(t, 401, "token_required")
 	s.clientFor(t, "dan").request("GET", video.path(), nil).Want(t, 404, "")
@@ -115,7 +115,7 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 			cat.call("Devices.SignOut", `{"device_id":"phone"}`)
 			servertest.Eventually(t, "the HTTP server knows", func() bool { return cat.request("HEAD", video.path(), nil).StatusCode == 401 })
 		}, 401},
-		{key, func() { s.runKey(t, httpapi.KeysRequest{Revoke: "shop"}, "") }, 401},
+		{key, func() { s.runKey(t, adminapi.KeysRequest{Revoke: "shop"}, "") }, 401},
 		{ann, func() { ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, video.conversation, video.seq) }, 404},
 	} {
 		link := c.who.link(video)

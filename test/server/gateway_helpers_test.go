@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/socket"
 	"kith.example/internal/cli"
 	"kith.example/internal/server"
@@ -24,7 +24,7 @@ type testGateway struct {
 	node *testServer
 }
 
-func (s *testServer) inviteGateways(t *testing.T) (i httpapi.Invitation) {
+func (s *testServer) inviteGateways(t *testing.T) (i adminapi.Invitation) {
 	t.Helper()
 	var out bytes.Buffer
 	must(t, (&cli.ClusterInviteCmd{
@@ -37,12 +37,12 @@ func (s *testServer) inviteGateways(t *testing.T) (i httpapi.Invitation) {
 }
 
 // startGateway starts a gateway as `kith gateway` does. Its data directory does not exist.
-func (s *testServer) startGateway(t *testing.T, name string, i httpapi.Invitation, set ...string) *testGateway {
+func (s *testServer) startGateway(t *testing.T, name string, i adminapi.Invitation, set ...string) *testGateway {
 	t.Helper()
 	return s.startGatewayIn(t, filepath.Join(t.TempDir(), "unused"), name, i, set...)
 }
 
-func (s *testServer) startGatewayIn(t *testing.T, dir, name string, i httpapi.Invitation, set ...string) *testGateway {
+func (s *testServer) startGatewayIn(t *testing.T, dir, name string, i adminapi.Invitation, set ...string) *testGateway {
 	t.Helper()
 	cfg := servertest.Config(t, dir, append(set, "cluster.name="+name, "cluster.join="+i.Join)...)
 	started, err := server.NewGateway(cfg, slog.New(slog.DiscardHandler))

@@ -19,8 +19,8 @@ import (
 	"github.com/gorilla/websocket"
 
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/gateway/session"
 	"kith.example/gateway/socket"
 	"kith.example/gateway/wire"
@@ -162,8 +162,8 @@ func checkTenantsOnGateway(t *testing.T, g *testGateway) {
 
 // Only the gateway named proxied trusts the X-Forwarded-For header of this test's requests.
 func checkClientAddressOnGateway(t *testing.T, direct, proxied *testGateway) {
-	local := direct.node.runKey(t, httpapi.KeysRequest{Create: "local", Scopes: allScopes, From: []string{"127.0.0.1"}}, "")
-	remote := direct.node.runKey(t, httpapi.KeysRequest{Create: "remote", Scopes: allScopes, From: []string{"192.0.2.7"}}, "")
+	local := direct.node.runKey(t, adminapi.KeysRequest{Create: "local", Scopes: allScopes, From: []string{"127.0.0.1"}}, "")
+	remote := direct.node.runKey(t, adminapi.KeysRequest{Create: "remote", Scopes: allScopes, From: []string{"192.0.2.7"}}, "")
 	for _, test := range []struct {
 		through *testGateway
 		key     string

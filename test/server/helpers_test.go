@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"kith.example/actors/host"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/cli"
@@ -130,7 +131,7 @@ func (s *testServer) problems() []monitor.Notice {
 }
 
 // runKey runs kith key, and returns its output.
-func (s *testServer) runKey(t *testing.T, req httpapi.KeysRequest, span string) string {
+func (s *testServer) runKey(t *testing.T, req adminapi.KeysRequest, span string) string {
 	t.Helper()
 	var out strings.Builder
 	must(t, (&cli.KeyFlags{AdminFlags: s.adminFlags()}).Execute(&out, req, span))

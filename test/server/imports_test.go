@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/importer"
 	"kith.example/internal/server/servertest"
@@ -194,7 +194,7 @@ func TestImports_CopyHistorySilentlyAndOnce(t *testing.T) {
 		t.Errorf("second run = %+v, %v; want only duplicates", second, err)
 	}
 	s.wantExportedHistory(t, "bob", group)
-	wantContains(t, "the keys", s.runKey(t, httpapi.KeysRequest{}, ""), "no server keys")
+	wantContains(t, "the keys", s.runKey(t, adminapi.KeysRequest{}, ""), "no server keys")
 }
 
 // newImportProxy returns the URL of a proxy. It calls lose after the server has handled the nth request that changes

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"kith.example/actors/host"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -35,7 +35,7 @@ func TestIntrusion_AttackRaisesEachAlert(t *testing.T) {
 		"tenants.demo.policy.alert_failed_passwords=2", "tenants.demo.policy.alert_exports=2", "tenants.demo.policy.alert_staff_reads=2",
 	}
 	s := startServer(t, t.TempDir(), set...)
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	from := func(address string, as ...string) []string {
 		return append(bearer(key, as...), "X-Forwarded-For", address)
 	}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -58,7 +58,7 @@ func TestInvitations_OneOfManyWinsFirstAccount(t *testing.T) {
 		t.Fatalf("winners = %v, want one", winners)
 	}
 	s.AwaitSettled()
-	var staff httpapi.Staff
+	var staff adminapi.Staff
 	s.openConsole(t).request("/admin/staff", "{}", &staff)
 	if len(staff.Members) != 1 || staff.Members[0].User != winners[0] || len(staff.Members[0].Roles) != 5 {
 		t.Errorf("staff = %v, want %s with every role", staff.Members, winners[0])
@@ -73,11 +73,11 @@ func TestInvitations_OperatorCreatesListsAndRevokes(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), invitedServer...)
 	console := s.openConsole(t)
-	var kept, revoked httpapi.OneTimeInvitation
+	var kept, revoked adminapi.OneTimeInvitation
 	console.request("/admin/invitations/create", `{}`, &kept)
 	console.request("/admin/invitations/create", `{"roles":["moderator"],"days":1}`, &revoked)
 	console.request("/admin/invitations/revoke", `{"id":"`+revoked.ID+`"}`)
-	var list httpapi.Invitations
+	var list adminapi.Invitations
 	console.request("/admin/invitations", `{}`, &list)
 	if len(list.Invitations) != 1 || list.Invitations[0].ID != kept.ID || list.Invitations[0].URL != "" {
 		t.Errorf("invitations = %v, want %s without its URL", list.Invitations, kept.ID)

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
@@ -17,7 +17,7 @@ import (
 )
 
 // startRotation runs kith encryption rotate in the background. wait returns the only remaining key.
-func (s *testServer) startRotation(t *testing.T) (wait func() httpapi.DataKey) {
+func (s *testServer) startRotation(t *testing.T) (wait func() adminapi.DataKey) {
 	t.Helper()
 	var out bytes.Buffer
 	old := s.DB.Keys().Active().ID
@@ -25,8 +25,8 @@ func (s *testServer) startRotation(t *testing.T) (wait func() httpapi.DataKey) {
 	rotate := &cli.EncryptionRotateCmd{EncryptionFlags: cli.EncryptionFlags{AdminFlags: s.adminFlags(), JSON: true}}
 	go func() { done <- rotate.Execute(&out) }()
 	servertest.Eventually(t, "the rotation starts", func() bool { return s.DB.Keys().Active().ID != old || len(done) > 0 })
-	return func() httpapi.DataKey {
-		var status httpapi.EncryptionStatus
+	return func() adminapi.DataKey {
+		var status adminapi.EncryptionStatus
 		must(t, servertest.Receive(t, done))
 		must(t, json.Unmarshal(out.Bytes(), &status))
 		if len(status.Keys) != 1 || status.Keys[0].ID == old.String() {
@@ -43,7 +43,7 @@ func TestKeyRotation_CoversClusterNodesUnderWrites(t *testing.T) {
 	before := len(a.History(t, chat))
 	stop := c.connect(t, "ann", "phone").sendNumbered(t, chat)
 	defer stop()
-	for _, wait := range []func() httpapi.DataKey{a.startRotation(t), b.startRotation(t)} { // The leader and a follower.
+	for _, wait := range []func() adminapi.DataKey{a.startRotation(t), b.startRotation(t)} { // The leader and a follower.
 		if key := wait(); key.Store == 0 || key.Index == 0 || key.RaftLog == 0 {
 			t.Errorf("new key = %+v, want bytes in all three stores", key)
 		}

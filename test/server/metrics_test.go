@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/certs"
-	"kith.example/gateway/httpapi"
 )
 
 func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
@@ -25,7 +25,7 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	_, err = s.Host.Invite("127.0.0.1:0")
 	must(t, err) // The cluster metrics exist only on a member of a cluster.
 	s.openConsole(t).await("/admin/encryption", "checked_at")
-	resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
+	resp, err := adminapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)
 	must(t, errors.Join(err, resp.Body.Close()))
@@ -53,7 +53,7 @@ func TestMetrics_BriefOmitsPerMethodSeries(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for query, want := range map[string]bool{"": true, "?brief": false} {
-		resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
+		resp, err := adminapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
 		must(t, err)
 		text, err := io.ReadAll(resp.Body)
 		must(t, errors.Join(err, resp.Body.Close()))

@@ -18,7 +18,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/limiter"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/wire"
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
@@ -366,7 +366,7 @@ func (fx *poolFixture) sendCostlyPhoto() error {
 // easemobUpload creates an app, because only stored tenants have the Easemob API.
 func (fx *poolFixture) easemobUpload() poolUse {
 	url := "http://" + fx.InternalPort.Addr().String() + "/admin/tenants/create"
-	created, err := httpapi.OperatorClient(fx.Dir).Post(url, "application/json", strings.NewReader(`{"tenant":"acme","app":"chat","profile":"easemob"}`))
+	created, err := adminapi.OperatorClient(fx.Dir).Post(url, "application/json", strings.NewReader(`{"tenant":"acme","app":"chat","profile":"easemob"}`))
 	must(fx.t, err)
 	secret := servertest.ReadResponse(fx.t, created).Want(fx.t, 200, "").Field("client_secret")
 	backend := httpClient{fx.t, fx.HTTPURL(), bearer(secret)}

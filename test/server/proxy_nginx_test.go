@@ -19,8 +19,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/certs"
-	"kith.example/gateway/httpapi"
 	"kith.example/gateway/wire"
 	"kith.example/internal/server/servertest"
 )
@@ -171,7 +171,7 @@ func (fx *nginxFixture) testClientAddress(t *testing.T) {
 		allowed string
 		status  int
 	}{{nginxClientIP, 200}, {"127.0.0.1", 403}, {"10.0.0.1", 403}} {
-		key := fx.runKey(t, httpapi.KeysRequest{Create: fmt.Sprint("key", i), Scopes: allScopes, From: []string{tt.allowed}}, "")
+		key := fx.runKey(t, adminapi.KeysRequest{Create: fmt.Sprint("key", i), Scopes: allScopes, From: []string{tt.allowed}}, "")
 		forged := append(bearer(key), "X-Forwarded-For", "10.0.0.1", "X-Real-IP", "10.0.0.1", "Forwarded", "for=10.0.0.1")
 		fx.do(t, "POST", "/v1/Users.Create", `{"user_id":"dan"}`, forged...).Want(t, tt.status, "")
 	}

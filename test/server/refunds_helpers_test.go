@@ -14,7 +14,7 @@ import (
 	"kith.example/actors/feature/billing/refunds"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/payment"
 	"kith.example/internal/payment/fake"
 	"kith.example/internal/server/servertest"
@@ -47,7 +47,7 @@ func startSeller(t *testing.T, settings ...string) *seller {
 	t.Cleanup(front.Close)
 	se.url = front.URL
 	se.start(t.TempDir(), settings...)
-	se.key = se.s.runKey(t, httpapi.KeysRequest{Create: "desk", Scopes: []string{"moderate", "users"}}, "")
+	se.key = se.s.runKey(t, adminapi.KeysRequest{Create: "desk", Scopes: []string{"moderate", "users"}}, "")
 	return se
 }
 

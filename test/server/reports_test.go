@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -24,7 +24,7 @@ func TestReports_ReportedUserCannotDestroyEvidence(t *testing.T) {
 			eve := s.clientFor(t, "eve")
 			bob := s.clientFor(t, "bob")
 			file := randomBytes(1000)
-			key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "desk", Scopes: []string{"moderate"}}, ""))}
+			key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, adminapi.KeysRequest{Create: "desk", Scopes: []string{"moderate"}}, ""))}
 			bob.call("Profiles.Change", `{"first_name":"Bob"}`)
 			chat := eve.call(c.method, `{"request_id":"1",%s}`, c.request).Field("conversation_id")
 			if c.method != "Directs.Open" {

@@ -6,8 +6,8 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/gateway/socket"
 )
 
@@ -15,7 +15,7 @@ func TestSanctions_LimitAppliesOnEveryTransport(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	token := s.DeviceToken(t, "eve", "phone", 0)
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	var sessions []*client.Client
 	connect := func(url string) {
 		c, err := client.Dial(t.Context(), client.Config{URL: url, Token: token})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/httpapi"
 )
 
@@ -14,7 +15,7 @@ var allScopes = []string{"read", "write", "users", "sign_in", "system", "moderat
 func TestServerKeys_ManageUsers(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.policy.create_users=false")
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	app, asDan := bearer(key), bearer(key, "dan")
 	s.Post(t, "Profiles.Change", `{"first_name":"Dan"}`, asDan...).Want(t, 404, "user dan was not found")
 	s.Post(t, "Users.Create", `{"user_id":"dan"}`, app...).Want(t, 200, "created")
@@ -49,7 +50,7 @@ func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13")
 	with := func(scope string) []string {
-		return bearer(s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
+		return bearer(s.runKey(t, adminapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
 	}
 	users := with("users")
 	child := `{"user_id":"dan","birth_date":"` + time.Now().AddDate(-5, 0, 0).Format(time.DateOnly) + `","erase":true}`
@@ -70,7 +71,7 @@ func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 	must(t, err)
 	keys := map[string]string{}
 	for _, scope := range allScopes {
-		keys[scope] = s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, "")
+		keys[scope] = s.runKey(t, adminapi.KeysRequest{Create: scope, Scopes: []string{scope}}, "")
 	}
 	barred := regexp.MustCompile(`also needs the read scope|insufficient_scope|Kith-User|token_required`)
 	for _, m := range httpapi.Describe(s.Host.Registry.PublicMethods()).Methods {
@@ -99,18 +100,18 @@ func TestServerKeys_RespectNetworkAndRevocation(t *testing.T) {
 		t.Helper()
 		s.Post(t, "Users.Create", `{"user_id":"dan"}`, append(bearer(key), "X-Forwarded-For", "10.0.0.1")...).Want(t, status, "")
 	}
-	try(s.runKey(t, httpapi.KeysRequest{Create: "far", Scopes: allScopes, From: []string{"10.0.0.0/8"}}, ""), 403)
-	key := s.runKey(t, httpapi.KeysRequest{Create: "near", Scopes: allScopes, From: []string{"127.0.0.1"}}, "90d")
+	try(s.runKey(t, adminapi.KeysRequest{Create: "far", Scopes: allScopes, From: []string{"10.0.0.0/8"}}, ""), 403)
+	key := s.runKey(t, adminapi.KeysRequest{Create: "near", Scopes: allScopes, From: []string{"127.0.0.1"}}, "90d")
 	for _, other := range []string{key + "A", strings.Replace(key, "demo", "acme", 1), "kith_"} {
 		try(other, 401)
 	}
 	if _, _, refused := s.Verifier.Verify(key); refused == nil {
 		t.Error("a key opens a socket")
 	}
-	if list := s.runKey(t, httpapi.KeysRequest{Revoke: "near"}, "1h"); !strings.Contains(list, "near") || strings.Contains(list, key) {
+	if list := s.runKey(t, adminapi.KeysRequest{Revoke: "near"}, "1h"); !strings.Contains(list, "near") || strings.Contains(list, key) {
 		t.Errorf("the list is\n%s", list)
 	}
 	try(key, 200)
-	s.runKey(t, httpapi.KeysRequest{Revoke: "near"}, "")
+	s.runKey(t, adminapi.KeysRequest{Revoke: "near"}, "")
 	try(key, 401)
 }

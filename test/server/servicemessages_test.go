@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -53,7 +53,7 @@ func TestServiceMessages_EmailStoredAddresses(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, "tenants.demo.accounts=kith", "tenants.demo.policy.export_delay=0s",
 		"tenants.demo.sign_in.mail.server="+smtp, "tenants.demo.sign_in.mail.from=kith@example.org")
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	for _, id := range []string{"ann", "unknown", "removed"} {
 		s.Post(t, "Users.Create", `{"user_id":"`+id+`"}`, bearer(key)...).Want(t, 200, "")
 		s.Post(t, "Credentials.Add", `{"verified":"`+id+`@example.org"}`, bearer(key, id)...).Want(t, 200, "")

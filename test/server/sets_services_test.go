@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -133,7 +133,7 @@ func (s twoSets) testConsole(t *testing.T) {
 	s.home.setFailingWebhook(t)
 	for _, node := range []*testServer{s.home, s.away} {
 		chat, _ := node.openOwnDirect(t, "ann")
-		var tail httpapi.TailResult
+		var tail adminapi.TailResult
 		console.request("/admin/live", "{}", &tail)
 		cursor, err := json.Marshal(tail.After)
 		must(t, err)

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/backup"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
@@ -98,7 +98,7 @@ func TestIncompleteRestore_EndsEverySession(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir(), builtInAccounts)
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	laptop := s.signInOn(t, "laptop", "gardener", "1", true)
 	stolen := s.signInOn(t, "stolen", "gardener", "2", false)
 	stolenID := s.deviceIDOf(t, stolen)
@@ -163,7 +163,7 @@ func TestIncompleteRestore_HappensOnce(t *testing.T) {
 		s.refreshOn(t, before).Want(t, 401, "sign_in_required")
 	}
 	var sent struct{ Messages []json.RawMessage }
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	must(t, json.Unmarshal([]byte(s.Post(t, "ServiceMessages.List", `{}`, bearer(key)...).Text), &sent))
 	if len(sent.Messages) != 1 {
 		t.Errorf("%d service messages were started, want 1", len(sent.Messages))

@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/server/servertest"
 )
 
 // usageOf runs `kith tenant usage` for today, which also stores the node's pending counts.
-func (s *testServer) usageOf(t *testing.T, tenant string) (u httpapi.TenantUsage) {
+func (s *testServer) usageOf(t *testing.T, tenant string) (u adminapi.TenantUsage) {
 	t.Helper()
 	must(t, json.Unmarshal([]byte(s.runTenant(t, "usage --json --days 1 "+tenant)), &u))
 	return u

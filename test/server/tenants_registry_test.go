@@ -21,9 +21,9 @@ import (
 	"github.com/alecthomas/kong"
 
 	"kith.example/actors/cluster"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/client"
-	"kith.example/gateway/httpapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/server/servertest"
@@ -50,7 +50,7 @@ func (s *testServer) runTenant(t *testing.T, line string) string {
 // clientSecret runs `kith tenant create` or `kith tenant secret`.
 func (s *testServer) clientSecret(t *testing.T, line string) string {
 	t.Helper()
-	var c httpapi.TenantCredentials
+	var c adminapi.TenantCredentials
 	must(t, json.Unmarshal([]byte(s.runTenant(t, line+" --json")), &c))
 	return c.ClientSecret
 }
@@ -240,7 +240,7 @@ func TestTenantRegistry_KeepsConcurrentChangesAndPages(t *testing.T) {
 	p := s.openConsole(t)
 	got := ""
 	for after, more := "", true; more; more = after != "" {
-		var page httpapi.Tenants
+		var page adminapi.Tenants
 		p.request("/admin/tenants", fmt.Sprintf(`{"limit":2,"after":%q}`, after), &page)
 		for _, one := range page.Tenants {
 			got += fmt.Sprint(one.Tenant, len(one.Settings), " ")
@@ -272,7 +272,7 @@ func TestTenantRegistry_WorksWithOtherCommandsAndOwnKeys(t *testing.T) {
 	s.Post(t, "SignIn.Methods", `{"tenant":"acme"}`).WantNot(t, "password") // Users.Token must not open sign-up.
 
 	var key bytes.Buffer
-	must(t, (&cli.KeyFlags{AdminFlags: s.adminFlags(), Tenant: "acme"}).Execute(&key, httpapi.KeysRequest{Create: "client-app", Scopes: []string{"users"}}, ""))
+	must(t, (&cli.KeyFlags{AdminFlags: s.adminFlags(), Tenant: "acme"}).Execute(&key, adminapi.KeysRequest{Create: "client-app", Scopes: []string{"users"}}, ""))
 	s.runTenant(t, "secret acme")
 	s.wantAccess(t, 200, strings.TrimSpace(key.String()))
 	must(t, (&cli.MarkCmd{AdminFlags: s.adminFlags(), Tenant: "acme", User: "ann", Mark: "staff", Reason: "hired"}).Execute(io.Discard))

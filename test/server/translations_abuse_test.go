@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -15,7 +15,7 @@ func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 	text := b.send("The key is under the mat")
 	voice := b.sendVoice(silentWAV(1))
 	asBob := func(scopes ...string) httpClient {
-		return httpClient{t, b.HTTPURL(), bearer(b.runKey(t, httpapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
+		return httpClient{t, b.HTTPURL(), bearer(b.runKey(t, adminapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
 	}
 	writes := asBob("write")
 	b.translate(writes, text, "es").Want(t, 403, "read scope")

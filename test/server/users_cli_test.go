@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/server/servertest"
 	"kith.example/internal/service/console"
@@ -61,7 +61,7 @@ func (s *testServer) redeemResetLink(t *testing.T, ticket, password string) serv
 func (s *testServer) auditedActions(t *testing.T) string {
 	t.Helper()
 	s.AwaitSettled()
-	var page httpapi.AuditPage
+	var page adminapi.AuditPage
 	s.openConsole(t).request("/admin/audit", "{}", &page)
 	var all strings.Builder
 	for _, e := range page.Entries {
@@ -76,7 +76,7 @@ func TestUserFind_MatchesNamesAndAddresses(t *testing.T) {
 	s.MustCall(t, "u1", "Profiles.Change", `{"first_name":"Zoë","last_name":"Lee"}`, new(any))
 	s.MustCall(t, "u1", "Profiles.ClaimName", `{"username":"gardener"}`, new(any))
 	s.MustCall(t, "u2", "Profiles.Change", `{"first_name":"Лена","last_name":"Garden"}`, new(any))
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	key := s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	s.Post(t, "Credentials.Add", `{"verified":"lena@example.org"}`, bearer(key, "u2")...).Want(t, 200, "")
 	s.AwaitSettled()
 	for query, want := range map[string]string{
@@ -135,7 +135,7 @@ func TestUserShow_EscapesDeviceNames(t *testing.T) {
 func TestUserInvite_RecordsWhoInvitedWhom(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), builtInAccounts, "tenants.demo.policy.sign_up=invited")
-	invite := func(roles ...string) (created httpapi.OneTimeInvitation) {
+	invite := func(roles ...string) (created adminapi.OneTimeInvitation) {
 		cmd := cli.UserInviteCmd{UserFlags: s.userCommandFlags(), Roles: roles, Days: 1}
 		cmd.JSON = true
 		must(t, json.Unmarshal([]byte(outputOf(t, &cmd)), &created))

@@ -11,7 +11,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 )
 
@@ -37,7 +37,7 @@ var settings = []string{
 type app struct {
 	*developer
 	row    *pb.DeveloperApp
-	tenant httpapi.Tenant
+	tenant adminapi.Tenant
 }
 
 // backend returns a caller that acts as the app's tenant.
@@ -107,7 +107,7 @@ func (a *app) set(requested []*pb.AppSetting) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	_, err := a.Admin.Set(a.actor(), httpapi.SetTenantRequest{Tenant: a.row.Tenant, Settings: changes})
+	_, err := a.Admin.Set(a.actor(), adminapi.SetTenantRequest{Tenant: a.row.Tenant, Settings: changes})
 	return err
 }
 
@@ -127,7 +127,7 @@ func (a *app) link(userID string) (*pb.AppLinkResponse, error) {
 	if _, err := call[*pb.GetUserResponse](a.Service, a.backend(), &pb.GetUserRequest{UserId: userID}); err != nil {
 		return nil, err
 	}
-	token, err := a.Admin.Token(a.actor(), httpapi.TokenRequest{Tenant: a.row.Tenant, User: userID, Device: "portal", Seconds: int64(linkTTL.Seconds())})
+	token, err := a.Admin.Token(a.actor(), adminapi.TokenRequest{Tenant: a.row.Tenant, User: userID, Device: "portal", Seconds: int64(linkTTL.Seconds())})
 	return &pb.AppLinkResponse{Url: "/#token=" + token.Token}, err
 }
 
@@ -140,7 +140,7 @@ func (a *app) delete() error {
 }
 
 func (a *app) callbacks() (*pb.AppCallbacksResponse, error) {
-	list, err := a.Admin.Callbacks(a.actor(), httpapi.TenantRequest{Tenant: a.row.Tenant})
+	list, err := a.Admin.Callbacks(a.actor(), adminapi.TenantRequest{Tenant: a.row.Tenant})
 	resp := &pb.AppCallbacksResponse{}
 	for _, c := range list.Callbacks {
 		resp.Pending += uint32(c.Pending)
@@ -159,7 +159,7 @@ func (a *app) callbacks() (*pb.AppCallbacksResponse, error) {
 }
 
 func (a *app) addCallback(c *pb.AppCallback) (*pb.AddAppCallbackResponse, error) {
-	added, err := a.Admin.AddCallback(a.actor(), httpapi.AddCallbackRequest{
+	added, err := a.Admin.AddCallback(a.actor(), adminapi.AddCallbackRequest{
 		Tenant: a.row.Tenant, Kind: c.GetKind(), URL: c.GetUrl(), TimeoutMs: int64(c.GetTimeoutMs()), OnFailure: c.GetOnFailure(), Offline: c.GetOffline(),
 		InsecureURLs: a.Config.Mailbox != nil, // Only `kith dev` on a loopback address has a mailbox.
 	})

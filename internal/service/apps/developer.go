@@ -11,7 +11,7 @@ import (
 	"kith.example/actors/entity"
 	feature "kith.example/actors/feature/platform/apps"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/ratelimit"
 )
 
@@ -63,7 +63,7 @@ func (d *developer) create(name string) (*pb.CreateAppResponse, error) {
 	if _, err := call[*pb.AddDeveloperAppResponse](d.Service, d.caller, &pb.AddDeveloperAppRequest{App: row}); err != nil {
 		return nil, err
 	}
-	credentials, err := d.Admin.Create(d.actor(), httpapi.CreateTenantRequest{
+	credentials, err := d.Admin.Create(d.actor(), adminapi.CreateTenantRequest{
 		Tenant: row.Tenant, Org: fmt.Sprint(d.caller.Number), App: name, Profile: appProfile, Plan: d.Config.Platform.Plan,
 		Number: row.Number, Owner: d.caller.User,
 	})

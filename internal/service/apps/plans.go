@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/service/premium"
 )
@@ -59,7 +59,7 @@ func (a *app) refresh() error {
 		if a.duePlan() == a.tenant.Plan {
 			return fetchErr
 		}
-		if _, err := a.Admin.Set(portalActor, httpapi.SetTenantRequest{Tenant: a.row.Tenant, Settings: map[string]string{"plan": a.duePlan()}}); err != nil {
+		if _, err := a.Admin.Set(portalActor, adminapi.SetTenantRequest{Tenant: a.row.Tenant, Settings: map[string]string{"plan": a.duePlan()}}); err != nil {
 			return err
 		}
 	}

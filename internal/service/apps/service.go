@@ -22,6 +22,7 @@ import (
 	"kith.example/actors/limiter"
 	"kith.example/actors/pb"
 	"kith.example/actors/tenancy"
+	"kith.example/gateway/adminapi"
 	"kith.example/gateway/httpapi"
 	"kith.example/gateway/ratelimit"
 	"kith.example/internal/config"
@@ -40,22 +41,22 @@ var changeRate = ratelimit.Rate{Each: 3 * time.Second, Burst: 40}
 // Admin holds the operator's commands. actor is the name that the audit log records.
 type Admin struct {
 	// Find returns an app's tenant, or nil if it does not exist.
-	Find func(*pb.DeveloperApp) (*httpapi.Tenant, error)
+	Find func(*pb.DeveloperApp) (*adminapi.Tenant, error)
 	// Delete is idempotent. It also prevents the creation of a tenant with this number.
 	Delete func(actor string, number uint32) error
 
 	NewNumber    func() uint32
-	Create       func(actor string, req httpapi.CreateTenantRequest) (httpapi.TenantCredentials, error)
-	Set          func(actor string, req httpapi.SetTenantRequest) (httpapi.Tenant, error)
-	RotateSecret func(actor string, req httpapi.TenantSecretRequest) (httpapi.TenantCredentials, error)
-	Token        func(actor string, req httpapi.TokenRequest) (httpapi.Token, error)
+	Create       func(actor string, req adminapi.CreateTenantRequest) (adminapi.TenantCredentials, error)
+	Set          func(actor string, req adminapi.SetTenantRequest) (adminapi.Tenant, error)
+	RotateSecret func(actor string, req adminapi.TenantSecretRequest) (adminapi.TenantCredentials, error)
+	Token        func(actor string, req adminapi.TokenRequest) (adminapi.Token, error)
 	Usage        func(t *tenancy.Tenant, days uint32) (*pb.TenantUsage, error)
 	Audit        func(actor, detail, action string) error
 
-	Callbacks      func(actor string, req httpapi.TenantRequest) (httpapi.Callbacks, error)
-	AddCallback    func(actor string, req httpapi.AddCallbackRequest) (httpapi.CallbackCredentials, error)
-	RemoveCallback func(actor string, req httpapi.CallbackRequest) (struct{}, error)
-	RetryCallbacks func(actor string, req httpapi.TenantRequest) (struct{}, error)
+	Callbacks      func(actor string, req adminapi.TenantRequest) (adminapi.Callbacks, error)
+	AddCallback    func(actor string, req adminapi.AddCallbackRequest) (adminapi.CallbackCredentials, error)
+	RemoveCallback func(actor string, req adminapi.CallbackRequest) (struct{}, error)
+	RetryCallbacks func(actor string, req adminapi.TenantRequest) (struct{}, error)
 
 	// Retry repeats a call for a while if the server is busy.
 	Retry    func(call func() error) error
@@ -153,7 +154,7 @@ func (a *app) change(req proto.Message, origin string) (proto.Message, error) {
 	case *pb.SetAppRequest:
 		return &pb.SetAppResponse{}, a.set(req.Settings)
 	case *pb.RotateAppSecretRequest:
-		credentials, err := a.Admin.RotateSecret(a.actor(), httpapi.TenantSecretRequest{Tenant: a.row.Tenant, Seconds: req.Seconds})
+		credentials, err := a.Admin.RotateSecret(a.actor(), adminapi.TenantSecretRequest{Tenant: a.row.Tenant, Seconds: req.Seconds})
 		return &pb.RotateAppSecretResponse{ClientSecret: credentials.ClientSecret}, err
 	case *pb.AppLinkRequest:
 		return a.link(req.UserId)
@@ -162,10 +163,10 @@ func (a *app) change(req proto.Message, origin string) (proto.Message, error) {
 	case *pb.AddAppCallbackRequest:
 		return a.addCallback(req.Callback)
 	case *pb.RemoveAppCallbackRequest:
-		_, err := a.Admin.RemoveCallback(a.actor(), httpapi.CallbackRequest{Tenant: a.row.Tenant, ID: req.Id})
+		_, err := a.Admin.RemoveCallback(a.actor(), adminapi.CallbackRequest{Tenant: a.row.Tenant, ID: req.Id})
 		return &pb.RemoveAppCallbackResponse{}, err
 	case *pb.ReplayAppCallbacksRequest:
-		_, err := a.Admin.RetryCallbacks(a.actor(), httpapi.TenantRequest{Tenant: a.row.Tenant})
+		_, err := a.Admin.RetryCallbacks(a.actor(), adminapi.TenantRequest{Tenant: a.row.Tenant})
 		return &pb.ReplayAppCallbacksResponse{}, err
 	}
 	return nil, fmt.Errorf("unexpected request type %T", req)

@@ -15,7 +15,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/monitor"
 	"kith.example/internal/service/signin"
 	"kith.example/internal/service/webhooks"
@@ -45,7 +45,7 @@ type Setting struct {
 type Console struct {
 	Server   Server
 	Host     *cluster.Node
-	Admin    httpapi.Admin
+	Admin    adminapi.Admin
 	Notices  func() []monitor.Notice // returns server-level problems
 	Monitor  *monitor.Monitor
 	Log      *monitor.Log
@@ -70,41 +70,41 @@ type Console struct {
 type none = struct{}
 
 // Handlers returns the console's endpoints, keyed by path under /admin/.
-func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
-	return map[string]httpapi.ConsoleHandler{
-		"overview":        httpapi.JSONHandler(c.overview),
-		"users":           httpapi.JSONHandler(c.users),
-		"user":            httpapi.JSONHandler(c.user),
-		"user/sign-out":   httpapi.JSONHandler(c.signOut),
-		"user/reset":      httpapi.JSONHandler(c.resetAccess),
-		"user/suspend":    httpapi.JSONHandler(c.suspend),
-		"user/reinstate":  httpapi.JSONHandler(c.reinstate),
-		"conversations":   httpapi.JSONHandler(c.conversations),
-		"conversation":    httpapi.JSONHandler(c.conversation),
-		"live":            httpapi.JSONHandler(c.live),
-		"webhooks":        httpapi.JSONHandler(c.webhooks),
-		"webhooks/again":  httpapi.JSONHandler(c.redeliver),
-		"storage/budgets": httpapi.JSONHandler(c.budgets),
-		"storage":         httpapi.JSONHandler(c.storage),
-		"files/usage":     httpapi.JSONHandler(c.fileUsage),
-		"files/remove":    httpapi.JSONHandler(c.removeFiles),
-		"backups":         httpapi.JSONHandler(c.backups),
-		"diagnostics":     httpapi.JSONHandler(c.diagnostics),
+func (c *Console) Handlers() map[string]adminapi.ConsoleHandler {
+	return map[string]adminapi.ConsoleHandler{
+		"overview":        adminapi.JSONHandler(c.overview),
+		"users":           adminapi.JSONHandler(c.users),
+		"user":            adminapi.JSONHandler(c.user),
+		"user/sign-out":   adminapi.JSONHandler(c.signOut),
+		"user/reset":      adminapi.JSONHandler(c.resetAccess),
+		"user/suspend":    adminapi.JSONHandler(c.suspend),
+		"user/reinstate":  adminapi.JSONHandler(c.reinstate),
+		"conversations":   adminapi.JSONHandler(c.conversations),
+		"conversation":    adminapi.JSONHandler(c.conversation),
+		"live":            adminapi.JSONHandler(c.live),
+		"webhooks":        adminapi.JSONHandler(c.webhooks),
+		"webhooks/again":  adminapi.JSONHandler(c.redeliver),
+		"storage/budgets": adminapi.JSONHandler(c.budgets),
+		"storage":         adminapi.JSONHandler(c.storage),
+		"files/usage":     adminapi.JSONHandler(c.fileUsage),
+		"files/remove":    adminapi.JSONHandler(c.removeFiles),
+		"backups":         adminapi.JSONHandler(c.backups),
+		"diagnostics":     adminapi.JSONHandler(c.diagnostics),
 		"log":             listOf("lines", c.Log.Lines),
 		"configuration":   listOf("settings", c.Settings),
 		"mailbox":         listOf("codes", c.Mailbox.Codes),
 
-		"campaigns":          httpapi.JSONHandler(c.campaigns),
-		"campaigns/create":   httpapi.JSONHandler(c.createCampaign),
-		"campaigns/pause":    httpapi.JSONHandler(c.pauseCampaign),
-		"campaigns/delete":   httpapi.JSONHandler(c.deleteCampaign),
-		"campaigns/audience": httpapi.JSONHandler(c.addAudience),
-		"campaigns/stats":    httpapi.JSONHandler(c.campaignStats),
+		"campaigns":          adminapi.JSONHandler(c.campaigns),
+		"campaigns/create":   adminapi.JSONHandler(c.createCampaign),
+		"campaigns/pause":    adminapi.JSONHandler(c.pauseCampaign),
+		"campaigns/delete":   adminapi.JSONHandler(c.deleteCampaign),
+		"campaigns/audience": adminapi.JSONHandler(c.addAudience),
+		"campaigns/stats":    adminapi.JSONHandler(c.campaignStats),
 	}
 }
 
-func listOf[T any](name string, all func() []T) httpapi.ConsoleHandler {
-	return httpapi.JSONHandler(func(string, none) (map[string][]T, error) { return map[string][]T{name: all()}, nil })
+func listOf[T any](name string, all func() []T) adminapi.ConsoleHandler {
+	return adminapi.JSONHandler(func(string, none) (map[string][]T, error) { return map[string][]T{name: all()}, nil })
 }
 
 // An OverviewRequest is the body of POST /admin/overview.

@@ -8,7 +8,7 @@ import (
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 // conversationInfo describes a conversation without its messages.
@@ -87,18 +87,18 @@ func members(v *entity.View, after uint64) *Page[member] {
 
 type liveRequest struct {
 	tenantRequest
-	After httpapi.TailCursor `json:"after"`
-	Who   string             `json:"who"` // an arbitrary ID that is unique to the browser tab
+	After adminapi.TailCursor `json:"after"`
+	Who   string              `json:"who"` // an arbitrary ID that is unique to the browser tab
 }
 
 // live returns recent events like `kith tail --all`, but never includes message content.
-func (c *Console) live(operator string, req liveRequest) (httpapi.TailResult, error) {
+func (c *Console) live(operator string, req liveRequest) (adminapi.TailResult, error) {
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
 		err = t.auditView("activity.watch", "", "")
 	}
 	if err != nil {
-		return httpapi.TailResult{}, err
+		return adminapi.TailResult{}, err
 	}
-	return c.Admin.Tail(operator, httpapi.TailRequest{Who: "console " + req.Who, Tenant: t.name, After: req.After})
+	return c.Admin.Tail(operator, adminapi.TailRequest{Who: "console " + req.Who, Tenant: t.name, After: req.After})
 }

@@ -10,7 +10,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/messaging/files"
 	"kith.example/actors/pb"
-	"kith.example/gateway/httpapi"
+	"kith.example/gateway/adminapi"
 )
 
 const (
@@ -195,7 +195,7 @@ func (c *Console) removeFiles(operator string, req RemoveFilesRequest) (removed 
 			return removed, err
 		}
 	}
-	if err := t.Admin.Record(httpapi.OperatorAction{Operator: operator, Tenant: t.name, Action: "files.remove", User: req.User, Detail: detail}); err != nil {
+	if err := t.Admin.Record(adminapi.OperatorAction{Operator: operator, Tenant: t.name, Action: "files.remove", User: req.User, Detail: detail}); err != nil {
 		return removed, err
 	}
 	switch {

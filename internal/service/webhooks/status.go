@@ -32,7 +32,7 @@ type Attempt struct {
 	Error          string    `json:"error,omitempty"`
 	TookMs         float64   `json:"took_ms"`
 
-	// For callbacks; see httpapi.CallbackDelivery.
+	// For callbacks; see adminapi.CallbackDelivery.
 	MessageID string `json:"msg_id,omitempty"`
 	Result    string `json:"result,omitempty"`
 }

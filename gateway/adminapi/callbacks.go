@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import "time"
 

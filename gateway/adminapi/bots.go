@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 // A BotRequest is the body of POST /admin/bots/token and POST /admin/bots/delete.
 type BotRequest struct {

@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"context"
@@ -21,6 +21,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
 )
 
 // InternalConns limits the internal server's connections across its TCP listener and Unix socket. They
@@ -77,7 +78,7 @@ type InternalServer struct {
 
 	sessions consoleSessions
 
-	address, socket *baseServer
+	address, socket *httpapi.BaseServer
 	port            atomic.Pointer[net.TCPAddr] // address of the TCP listener
 }
 
@@ -88,7 +89,7 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 			return nil, fmt.Errorf("read metrics token: %w", err)
 		}
 	}
-	connMetrics, err := newConnMetrics(deps.Metrics, "internal", "the internal listener")
+	connMetrics, err := httpapi.NewConnMetrics(deps.Metrics, "internal", "the internal listener")
 	if err != nil {
 		return nil, err
 	}
@@ -110,12 +111,15 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	if err := i.addConsole(); err != nil {
 		return nil, fmt.Errorf("load console: %w", err)
 	}
-	newServer := func(most int, proven bool) *baseServer {
-		srv := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
-		srv.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
-		srv.MaxRequestBodySize = internalBodyBytes
-		srv.ReadBufferSize = maxHeaderBytes // A browser sends the console the cookies of every app on its host.
-		return newBaseServer(srv, limits{conns: most}, connMetrics)
+	newServer := func(most int, proven bool) *httpapi.BaseServer {
+		return httpapi.NewPlainServer(httpapi.PlainConfig{
+			ReadTimeout:  internalReadTimeout,
+			IdleTimeout:  internalIdleTimeout,
+			WriteTimeout: internalWriteTimeout,
+			MaxBodyBytes: internalBodyBytes,
+			MaxConns:     most,
+			Metrics:      connMetrics,
+		}, func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) })
 	}
 	i.address = newServer(InternalConns-operatorConns, false)
 	i.socket = newServer(operatorConns, true)
@@ -145,16 +149,16 @@ func metricsPage(all, brief prometheus.Gatherer) fasthttp.RequestHandler {
 func (i *InternalServer) Serve(ln net.Listener) error {
 	port, _ := ln.Addr().(*net.TCPAddr)
 	i.port.Store(port)
-	return i.address.serve(ln)
+	return i.address.Serve(ln)
 }
 
 // ServeOperator accepts operator connections on ln, which must come from ListenOperator.
-func (i *InternalServer) ServeOperator(ln net.Listener) error { return i.socket.serve(ln) }
+func (i *InternalServer) ServeOperator(ln net.Listener) error { return i.socket.Serve(ln) }
 
-// Shutdown stops both listeners gracefully, like [Server.Shutdown]. Call it last, so that the operator can
+// Shutdown stops both listeners gracefully. Call it last, so that the operator can
 // inspect the process while it shuts down.
 func (i *InternalServer) Shutdown(ctx context.Context) error {
-	return errors.Join(i.address.shutdown(ctx), i.socket.shutdown(ctx))
+	return errors.Join(i.address.Shutdown(ctx), i.socket.Shutdown(ctx))
 }
 
 // profiles is the path that net/http/pprof requires.
@@ -166,17 +170,9 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			i.deps.Log.Error("internal handler panicked", "path", path, "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
-			ProblemOf(entity.ErrInternal).write(ctx)
+			httpapi.ProblemOf(entity.ErrInternal).Write(ctx)
 		}
 	}()
-	setSecurityHeaders(ctx)
-	if fault := framingFault(ctx); fault != "" {
-		p := ProblemOf(errAmbiguousHTTPFraming.With(fault))
-		p.hangUp = true
-		p.write(ctx)
-		return
-	}
-	ctx.Conn().(*conn).MarkBusy()
 	page := i.pages[path]
 	if page == nil && strings.HasPrefix(path, profiles) {
 		page = i.profile
@@ -186,9 +182,9 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	operator := func() string { return operatorOf(ctx) }
 	switch {
 	case proven && isConsole(path): // A page served through the socket would have full operator access.
-		refused = ProblemOf(errConsoleNotOnSocket)
+		refused = httpapi.ProblemOf(errConsoleNotOnSocket)
 	case proven && i.wrongPort(ctx):
-		refused = ProblemOf(errOperatorSocketMismatch)
+		refused = httpapi.ProblemOf(errOperatorSocketMismatch)
 	case refused == nil && proven:
 		refused = i.refuseOtherDataDir(ctx)
 	case refused != nil:
@@ -201,17 +197,15 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	}
 	switch {
 	case refused != nil:
-		refused.write(ctx)
+		refused.Write(ctx)
 	case path == sessionPath:
 		i.sessions.serve(ctx)
 	case acts:
 		i.administer(ctx, act, operator)
 	case page == nil:
-		ProblemOf(errOperatorPathNotFound).write(ctx)
+		httpapi.ProblemOf(errOperatorPathNotFound).Write(ctx)
 	case !ctx.IsGet() && !ctx.IsHead():
-		p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("GET"))
-		p.allow = "GET, HEAD"
-		p.write(ctx)
+		httpapi.MethodNotAllowed("GET", "GET, HEAD").Write(ctx)
 	default:
 		page(ctx)
 	}

@@ -1,9 +1,11 @@
-package httpapi
+package adminapi
 
 import (
 	"net"
 
 	"github.com/valyala/fasthttp"
+
+	"kith.example/gateway/httpapi"
 )
 
 // ServeUnready stands in for an InternalServer while a node cannot start. It answers every request on ln with
@@ -14,7 +16,7 @@ func ServeUnready(ln net.Listener, failing Check) (stop func()) {
 		ReadTimeout: internalReadTimeout, WriteTimeout: internalWriteTimeout, MaxRequestBodySize: internalBodyBytes,
 		Concurrency: InternalConns, DisableKeepalive: true, NoDefaultServerHeader: true,
 		Handler: func(ctx *fasthttp.RequestCtx) {
-			setSecurityHeaders(ctx)
+			httpapi.SetSecurityHeaders(ctx)
 			if path := string(ctx.Path()); path == "/readyz" || path == "/healthz" {
 				i.readyz(ctx)
 			} else {

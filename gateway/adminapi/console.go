@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"crypto/rand"
@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
+
+	"kith.example/gateway/httpapi"
 )
 
 // To sign in to the console, an operator requests a link over the operator socket. The page exchanges the
@@ -87,8 +89,8 @@ func (i *InternalServer) addConsole() error {
 		i.acts[adminPath+name] = action{verb: fasthttp.MethodPost, by: q, console: true}
 	}
 	i.acts[adminPath+"console"] = action{verb: fasthttp.MethodPost, by: JSONHandler(i.sessions.issue)}
-	return walkPage(c.Files, func(name string, file func(*Exchange) *Problem) {
-		serve := func(ctx *fasthttp.RequestCtx) { file(&Exchange{Ctx: ctx}) }
+	return httpapi.WalkPage(c.Files, func(name string, file func(*httpapi.Exchange) *httpapi.Problem) {
+		serve := func(ctx *fasthttp.RequestCtx) { file(&httpapi.Exchange{Ctx: ctx}) }
 		i.pages[ConsolePath+name] = serve
 		i.pages[strings.TrimSuffix(ConsolePath+name, "/")] = serve
 	})
@@ -128,7 +130,7 @@ func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 	switch {
 	case ctx.IsPost():
 		if refused := ps.redeem(ctx); refused != nil {
-			refused.write(ctx)
+			refused.Write(ctx)
 		}
 	case ctx.IsDelete():
 		if p := ps.session(ctx); p != nil {
@@ -137,25 +139,23 @@ func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 		setConsoleCookie(ctx, "", -time.Second)
 		sendJSON(ctx, page(struct{}{}))
 	default:
-		p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("POST and DELETE"))
-		p.allow = "POST, DELETE"
-		p.write(ctx)
+		httpapi.MethodNotAllowed("POST and DELETE", "POST, DELETE").Write(ctx)
 	}
 }
 
 // redeem exchanges a link for a session. A link that is reused or sent from another machine is assumed to
 // have leaked, and is revoked along with its session. The caller holds mu.
-func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *Problem {
+func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *httpapi.Problem {
 	p := ps.find(func(p *consoleSession) bool { return same(p.key, ctx.Request.Header.Peek(consoleHeader)) })
 	switch {
 	case p == nil:
-		return ProblemOf(errConsoleLinkExpired)
+		return httpapi.ProblemOf(errConsoleLinkExpired)
 	case !isLocal(ctx):
 		p.until = time.Time{}
-		return ProblemOf(errConsoleLinkNotLocal)
+		return httpapi.ProblemOf(errConsoleLinkNotLocal)
 	case p.cookie != "":
 		p.until = time.Time{}
-		return ProblemOf(errConsoleLinkReused)
+		return httpapi.ProblemOf(errConsoleLinkReused)
 	}
 	p.cookie = rand.Text()
 	p.pageSecret = rand.Text()
@@ -166,13 +166,13 @@ func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *Problem {
 }
 
 // operator authenticates a console request and returns the operator's name.
-func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *Problem) {
+func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *httpapi.Problem) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if p := ps.session(ctx); p != nil && isLocal(ctx) {
 		return p.operator, nil
 	}
-	return "", ProblemOf(errConsoleSessionRequired.With(sessionTTL.Hours()))
+	return "", httpapi.ProblemOf(errConsoleSessionRequired.With(sessionTTL.Hours()))
 }
 
 func (ps *consoleSessions) session(ctx *fasthttp.RequestCtx) *consoleSession {

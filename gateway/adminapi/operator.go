@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"crypto/subtle"
@@ -18,6 +18,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith.example/gateway/auth"
+	"kith.example/gateway/httpapi"
 )
 
 // operatorConns is the share of InternalConns reserved for the Unix socket, so that other clients cannot
@@ -126,7 +127,7 @@ func (s operatorSocket) Accept() (net.Conn, error) {
 
 // operatorOf returns the OS user who sent a request over the operator socket.
 func operatorOf(ctx *fasthttp.RequestCtx) string {
-	socket, ok := ctx.Conn().(*conn).Conn.(*net.UnixConn)
+	socket, ok := httpapi.AcceptedConn(ctx).(*net.UnixConn)
 	if !ok {
 		return ""
 	}
@@ -160,7 +161,7 @@ func (i *InternalServer) wrongPort(ctx *fasthttp.RequestCtx) bool {
 
 // refuseOtherDataDir rejects a command that targets a different data directory. It compares with
 // os.SameFile, so symbolic links and relative paths match.
-func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *Problem {
+func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *httpapi.Problem {
 	header := string(ctx.Request.Header.Peek(DataDirHeader))
 	if header == "" {
 		return nil
@@ -172,13 +173,13 @@ func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *Problem {
 	if os.SameFile(namedDir, ownDir) {
 		return nil
 	}
-	return NewProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(string(ctx.Host()), own, named))
+	return httpapi.NewProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(string(ctx.Host()), own, named))
 }
 
 // operatorOnly rejects TCP requests for endpoints that require the operator socket. The health and version
 // endpoints are public, and /metrics is allowed with the metrics token.
-func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *Problem {
-	var p *Problem
+func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *httpapi.Problem {
+	var p *httpapi.Problem
 	switch path {
 	case "/healthz", "/readyz", "/version":
 		return nil
@@ -186,12 +187,12 @@ func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *Pr
 		if i.hasMetricsToken(ctx) {
 			return nil
 		}
-		p = ProblemOf(errMetricsTokenRequired.With(i.deps.Socket))
+		p = httpapi.ProblemOf(errMetricsTokenRequired.With(i.deps.Socket))
 	default:
-		p = ProblemOf(errOperatorSocketRequired.With(i.deps.Socket, path))
+		p = httpapi.ProblemOf(errOperatorSocketRequired.With(i.deps.Socket, path))
 	}
 	if i.deps.Admin == nil {
-		return ProblemOf(errNotOnGateway)
+		return httpapi.ProblemOf(errNotOnGateway)
 	}
 	ctx.Response.Header.Set(socketHeader, i.deps.Socket)
 	return p
@@ -200,6 +201,7 @@ func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *Pr
 // hasMetricsToken reports whether a request carries the metrics token. It rereads the token file on every
 // scrape, so rotation takes effect immediately.
 func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
+	const scheme = "Bearer "
 	field := string(ctx.Request.Header.Peek(fasthttp.HeaderAuthorization))
 	if i.deps.MetricsTokenFile == "" || len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
 		return false
@@ -214,7 +216,7 @@ func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
 
 // refuseCrossSite rejects browser requests initiated by other sites. It checks Origin and Sec-Fetch-Site
 // to prevent CSRF, and Host to prevent DNS rebinding.
-func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *Problem {
+func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *httpapi.Problem {
 	h := &ctx.Request.Header
 	host := string(ctx.Host())
 	origin := string(h.Peek(fasthttp.HeaderOrigin))
@@ -227,9 +229,9 @@ func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *Problem {
 		slices.ContainsFunc(append([]string{"localhost"}, i.deps.Names...), func(own string) bool { return strings.EqualFold(own, name) })
 	switch {
 	case !named:
-		return ProblemOf(errHostNotAllowed.With(name))
+		return httpapi.ProblemOf(errHostNotAllowed.With(name))
 	case origin != "" && !strings.EqualFold(origin, "http://"+host), site != "" && site != "none" && site != "same-origin":
-		return ProblemOf(errCrossSiteRequest)
+		return httpapi.ProblemOf(errCrossSiteRequest)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 // A TenantUsageRequest is the body of POST /admin/tenants/usage.
 type TenantUsageRequest struct {

@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith.example/actors/entity"
+	"kith.example/gateway/httpapi"
 )
 
 // Admin implements the operator's administrative actions.
@@ -290,13 +291,11 @@ func (i *InternalServer) actions() map[string]action {
 // form cannot send.
 func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator func() string) {
 	if ctx.IsPost() && !strings.HasPrefix(string(ctx.Request.Header.ContentType()), "application/json") {
-		NewProblem(fasthttp.StatusUnsupportedMediaType, ErrUnsupportedMediaType.With("application/json")).write(ctx)
+		httpapi.NewProblem(fasthttp.StatusUnsupportedMediaType, httpapi.ErrUnsupportedMediaType.With("application/json")).Write(ctx)
 		return
 	}
 	if verb := string(ctx.Method()); verb != a.verb {
-		p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(a.verb))
-		p.allow = a.verb
-		p.write(ctx)
+		httpapi.MethodNotAllowed(a.verb, a.verb).Write(ctx)
 		return
 	}
 	if a.by != nil {
@@ -305,7 +304,7 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 	answer, err := a.run(ctx.PostBody())
 	if write, ok := answer.(func(io.Writer) error); ok && err == nil {
 		ctx.Response.ImmediateHeaderFlush = true // Otherwise an early failure would look like an unreachable server.
-		Attachment{Name: "kith.zip", ContentType: "application/zip", Write: write}.send(ctx, func(p any) {
+		httpapi.Attachment{Name: "kith.zip", ContentType: "application/zip", Write: write}.Stream(ctx, func(p any) {
 			i.deps.Log.Error("stream panicked", "stream", "export", "panic", fmt.Sprintf("%T", p))
 		})
 		return
@@ -313,9 +312,9 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 	refused, isPublic := entity.AsError(err)
 	switch {
 	case isPublic:
-		ProblemOf(refused).write(ctx)
+		httpapi.ProblemOf(refused).Write(ctx)
 	case err != nil: // Internal errors are safe to show to the operator.
-		ProblemOf(errAdminOperationFailed.With(err)).write(ctx)
+		httpapi.ProblemOf(errAdminOperationFailed.With(err)).Write(ctx)
 	default:
 		sendJSON(ctx, page(answer))
 	}

@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"context"
@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"kith.example/gateway/httpapi"
 )
 
 // startInternal serves an internal server until the test ends, and returns its URL.
@@ -26,9 +28,7 @@ func startInternal(tb testing.TB, log *syncBuffer, checks ...Check) string {
 func serveInternal(tb testing.TB, deps InternalDeps) string {
 	tb.Helper()
 	metrics := prometheus.NewRegistry()
-	if _, err := newMetrics(metrics); err != nil {
-		tb.Fatal(err)
-	}
+	metrics.MustRegister(prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_http_panics_total"}))
 	deps.Metrics = metrics
 	deps.Admin = &fakeAdmin{}
 	deps.Version = "1.2.3"
@@ -87,7 +87,7 @@ func TestInternal_Pages(t *testing.T) {
 		{"GET", "/metrics", 200, "# TYPE kith_internal_connections gauge"},
 		{"GET", "/debug/pprof/", 200, "goroutine"},
 		{"GET", "/debug/pprof/goroutine?debug=1", 200, "goroutine profile"},
-		{"GET", "/debug/pprof/cmdline", 200, "httpapi"},
+		{"GET", "/debug/pprof/cmdline", 200, "adminapi"},
 		{"GET", "/debug/pprof/none", 404, ""},
 		{"GET", "/", 404, "/healthz"},
 		{"POST", "/healthz", 405, "GET"},
@@ -138,7 +138,7 @@ func TestInternal_CheckPanics(t *testing.T) {
 	log := &syncBuffer{}
 	url := startInternal(t, log, Check{Name: "broken", Ready: func() error { panic("secret") }})
 	resp, body := ask(t, "GET", url+"/readyz")
-	var p Problem
+	var p httpapi.Problem
 	if err := json.Unmarshal([]byte(body), &p); err != nil || resp.StatusCode != 500 || p.Code != "internal" {
 		t.Errorf("status = %d (%v), want a problem: %s", resp.StatusCode, err, body)
 	}
