@@ -85,8 +85,10 @@ var imports = map[string]string{
 // isTestHelper reports whether a package exists only for tests, such as entitytest.
 func isTestHelper(pkg string) bool { return strings.HasSuffix(pkg, "test") && pkg != "loadtest" }
 
+func isDemo(pkg string) bool { return strings.HasPrefix(pkg+"/", "internal/demo/") }
+
 // e2eeClient is the only layer that may import the encryption libraries. The server never decrypts.
-const e2eeClient = "internal/e2ee"
+const e2eeClient = "internal/demo/e2ee"
 
 // pureMautrix matches the packages of mautrix that need no C library.
 var pureMautrix = regexp.MustCompile(`^maunium.net/go/mautrix/(id|crypto/(goolm/.*|olm|signatures|canonicaljson))$`)
@@ -231,8 +233,10 @@ func (c *checker) checkImports() {
 		case slices.Contains(allowed, pkg) || slices.Contains(allowed, layer(pkg)):
 		case level(pkg) > level(dir):
 			c.say(i.Pos(), "%s may not import %s, which has a higher level", dir, pkg)
-		case pkg == e2eeClient && strings.HasPrefix(dir, "internal/serv"):
+		case pkg == e2eeClient && level(dir) == levels["internal"] && !isDemo(dir):
 			c.say(i.Pos(), "%s may not import %s, because the server never decrypts", dir, pkg)
+		case isDemo(pkg) && level(dir) == levels["internal"] && !isDemo(dir) && dir != "internal/cli":
+			c.say(i.Pos(), "%s may not import %s, because only the CLI starts the demo", dir, pkg)
 		case c.layer != "":
 			c.say(i.Pos(), "%s may not import %s, only %q", c.layer, pkg, allowed)
 		}
@@ -442,16 +446,17 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"no gateway knows the host even below", "gateway/httpapi/deep/x.go", doc + `import "kith/actors/host"`, []string{"may not import actors/host"}},
 		{"storage does not know the kernel", "storage/x.go", doc + `import "kith/actors/entity"`, []string{"higher level"}},
 		{"only tests use test helpers", "internal/server/x.go", doc + `import "kith/actors/entity/entitytest"`, []string{"only tests"}},
-		{"no service decrypts", "internal/service/x/x.go", doc + `import "kith/internal/e2ee"`, []string{"never decrypts"}},
+		{"no service decrypts", "internal/service/x/x.go", doc + `import "kith/internal/demo/e2ee"`, []string{"never decrypts"}},
+		{"no service uses a fake", "internal/service/x/x.go", doc + `import "kith/internal/demo/fakemodel"`, []string{"only the CLI"}},
 		{"another name for an import changes nothing", "gateway/wire/x.go", doc + `import wire "kith/actors/host"`,
 			[]string{"may not import actors/host"}},
 		{"a folder without a level", "util/x.go", doc, []string{"folder util has no level"}},
 		{"no package may import package kith", "actors/host/x.go", doc + `import "kith"`, []string{"may not import ."}},
 		{"the server has no load generator", "internal/cli/x.go", doc + `import "kith/loadtest"`, []string{"higher level"}},
 		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
-		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only internal/e2ee"}},
+		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only internal/demo/e2ee"}},
 		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith/sdk/go/api"`, []string{"second set"}},
-		{"no libolm", "internal/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
+		{"no libolm", "internal/demo/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
 		{"tests may too", "actors/entity/x_test.go", doc + `import "kith/actors/host"; import "os"; func f() { go f() }`, nil},
 
 		{"no network", "actors/entity/x.go", doc + `import "net/http"`, []string{"imports net/http"}},

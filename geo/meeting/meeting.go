@@ -4,7 +4,7 @@
 //
 // Both phones generate a new X25519 key for each connection, so their transmissions are unlinkable.
 // From the shared secret they derive the token, and a proof with which they recognize each other
-// five minutes later. internal/phone is the reference client.
+// five minutes later. internal/demo/phone is the reference client.
 package meeting
 
 import (

@@ -17,7 +17,6 @@ import (
 	"kith.example/internal/config"
 	"kith.example/internal/demo"
 	"kith.example/internal/demo/replay"
-	"kith.example/internal/payment/fake"
 	"kith.example/internal/server"
 	"kith.example/internal/service/signin"
 )
@@ -73,9 +72,9 @@ func (c *DevCmd) Run() error {
 	if c.Behind != "" {
 		return c.runBehindProxy()
 	}
-	payments, url, err := serveOnLoopback(fake.New())
+	payments, url, err := demo.StartFakePayments()
 	if err != nil {
-		return fmt.Errorf("start the fake payment provider: %w", err)
+		return err
 	}
 	defer payments.Close()
 	c.Set = append([]string{"payments.fake_url=" + url}, c.Set...) // Settings that need a provider are validated on load.
@@ -119,17 +118,17 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 	if err := c.resolveModel(); err != nil {
 		return err
 	}
-	model, err := startFakeAssistant()
+	model, err := demo.StartFakeAssistant()
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, model.stop()) }()
+	defer func() { err = errors.Join(err, model.Stop()) }()
 	if c.Nodes == devNodes {
-		return c.runNodes(cfg, model.url)
+		return c.runNodes(cfg, model.URL)
 	}
 	c.configureModel(&cfg)
-	model.configure(&cfg)
-	offerDemoPremium(&cfg)
+	model.Configure(&cfg)
+	demo.OfferPremium(&cfg)
 	cfg.Mailbox = mailbox(cfg, os.Stdout)
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	n, err := server.New(cfg, server.NewLog(cfg.Log), false)
@@ -144,8 +143,8 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		again.Operator = cfg.Operator
 		again.ClockSpeed = cfg.ClockSpeed
 		c.configureModel(&again)
-		model.configure(&again)
-		offerDemoPremium(&again)
+		model.Configure(&again)
+		demo.OfferPremium(&again)
 		return again, err
 	}
 	go n.ManageMemory() // Runs until the node stops.
@@ -208,20 +207,6 @@ func townOf(n *server.Node, pace float64) demo.Config {
 		},
 		Newcomers: func() []string { return connectedAccounts(n) },
 		OnError:   func(err error) { n.Log.Warn("simulated user failed", "error", err) },
-	}
-}
-
-// demoPremiumPrice is $4.99.
-const demoPremiumPrice = 499
-
-// offerDemoPremium sells premium through the fake payment provider in each tenant that does not configure it.
-func offerDemoPremium(c *config.Config) {
-	for name, t := range c.Tenants {
-		if !t.Premium.Enabled && t.Premium.StripeSecret == "" && !c.IsPortalTenant(name) {
-			t.Premium.Enabled = true
-			t.Premium.Price = demoPremiumPrice
-			c.Tenants[name] = t
-		}
 	}
 }
 

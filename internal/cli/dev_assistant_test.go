@@ -6,22 +6,23 @@ import (
 	"testing"
 
 	"kith.example/internal/config"
+	"kith.example/internal/demo"
 	"kith.example/internal/server/servertest"
 	"kith.example/internal/service/assistants"
 )
 
 func TestDev_AddsAssistantUnlessConfigured(t *testing.T) {
 	t.Parallel()
-	model, err := startFakeAssistant()
+	model, err := demo.StartFakeAssistant()
 	must(t, err)
-	defer func() { must(t, model.stop()) }()
+	defer func() { must(t, model.Stop()) }()
 	none := config.Config{}
 	own := config.Config{Assistants: map[string]assistants.Config{"ask": {}}}
-	model.configure(&own)
+	model.Configure(&own)
 	if len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
 		t.Errorf("the assistants are %v, want only the configured one", own.Assistants)
 	}
-	model.configure(&none)
+	model.Configure(&none)
 	must(t, none.Assistants["echo"].Validate("echo"))
 	s := startServer(t, t.TempDir(), "assistants.echo.url="+none.Assistants["echo"].URL, "assistants.echo.model=small")
 	var chat struct {
@@ -59,7 +60,7 @@ func TestDev_UsesFakeTranslatorUnlessConfigured(t *testing.T) {
 	t.Parallel()
 	c, err := config.Load(config.Flags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
 	must(t, err)
-	(&fakeAssistant{url: "http://127.0.0.1:9/v1"}).configure(&c)
+	(&demo.FakeAssistant{URL: "http://127.0.0.1:9/v1"}).Configure(&c)
 	must(t, c.Validate())
 	var got []string
 	for _, p := range c.Parties("demo")[1:3] {

@@ -7,7 +7,7 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/internal/demo"
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 	"kith.example/internal/server/servertest"
 )
 

@@ -379,8 +379,8 @@ func (c *DevCmd) runBehindProxy() error {
 	box := &signin.Mailbox{Terminal: os.Stdout}
 	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(cfg *config.Config) {
 		c.configureModel(cfg)
-		(&fakeAssistant{url: c.FakeModel}).configure(cfg)
-		offerDemoPremium(cfg)
+		(&demo.FakeAssistant{URL: c.FakeModel}).Configure(cfg)
+		demo.OfferPremium(cfg)
 		cfg.Mailbox = box
 		cfg.PublicURL = cmp.Or(cfg.PublicURL, signInAddress(c.Behind))
 	}}

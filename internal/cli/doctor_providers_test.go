@@ -9,27 +9,27 @@ import (
 	"time"
 
 	"kith.example/gateway/certs"
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 )
 
 func TestDoctor_TriesStripeCheckout(t *testing.T) {
 	t.Parallel()
-	provider := fake.New()
+	provider := fakepayment.New()
 	provider.HoldEvents()
 	front := httptest.NewServer(provider)
 	defer front.Close()
 	s := startServer(t, t.TempDir(), "payments.fake_url="+front.URL, "tenants.demo.premium.enabled=true", "tenants.demo.premium.price=499",
 		"tenants.demo.policy.sponsored_self_service=true")
 	wantFindings(t, s, "stripe", "ok stripe Premium: Stripe accepts", "ok stripe Ad campaign: Stripe accepts")
-	if totals := provider.Totals(); totals != (fake.Totals{}) {
+	if totals := provider.Totals(); totals != (fakepayment.Totals{}) {
 		t.Errorf("the check left %+v", totals)
 	}
 	forbid := func(path string) {
-		provider.Intercept(func(r *http.Request) fake.Fault {
+		provider.Intercept(func(r *http.Request) fakepayment.Fault {
 			if r.URL.Path == path {
-				return fake.Forbid
+				return fakepayment.Forbid
 			}
-			return fake.NoFault
+			return fakepayment.NoFault
 		})
 	}
 	forbid("/v1/checkout/sessions")

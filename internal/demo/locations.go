@@ -10,7 +10,7 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/geo"
-	"kith.example/internal/phone"
+	"kith.example/internal/demo/phone"
 )
 
 // The town follows its visitors: when a visitor turns on People Nearby, the residents and places move to

@@ -18,8 +18,8 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
 	"kith.example/geo"
-	"kith.example/internal/e2ee"
-	"kith.example/internal/phone"
+	"kith.example/internal/demo/e2ee"
+	"kith.example/internal/demo/phone"
 )
 
 // A Config configures a town.

@@ -18,8 +18,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/llm"
-	"kith.example/internal/llm/fake"
 )
 
 const (
@@ -30,7 +30,7 @@ const (
 
 // connect returns a client of a fake model. The server waits for its handlers when the test ends, so every test also
 // checks that the client disconnects.
-func connect(t *testing.T, s *fake.Server, l llm.Limits) *llm.Client {
+func connect(t *testing.T, s *fakemodel.Server, l llm.Limits) *llm.Client {
 	t.Helper()
 	s.Key = key
 	server := httptest.NewServer(s)
@@ -47,8 +47,8 @@ func connect(t *testing.T, s *fake.Server, l llm.Limits) *llm.Client {
 	return c
 }
 
-func scripted(h http.HandlerFunc) *fake.Server {
-	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+func scripted(h http.HandlerFunc) *fakemodel.Server {
+	return &fakemodel.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		h(w, r)
 		return true
 	}}
@@ -231,16 +231,16 @@ func TestChat_RejectsHugeLine(t *testing.T) {
 }
 
 func TestChat_SlowStreamTimesOut(t *testing.T) {
-	text, r, err := chat(t, connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Total: time.Second}), question("never stop"))
+	text, r, err := chat(t, connect(t, &fakemodel.Server{Pace: time.Millisecond}, llm.Limits{Total: time.Second}), question("never stop"))
 	sameError(t, err, llm.ErrTooLong)
-	if !strings.HasPrefix(text, fake.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
+	if !strings.HasPrefix(text, fakemodel.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
 		t.Errorf("text = %.50q, result = %+v, want the beginning and estimated tokens", text, r)
 	}
 }
 
 func TestChat_SlowReaderIsNotIdleTimeout(t *testing.T) {
 	const silence = 500 * time.Millisecond
-	c := connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Silence: silence})
+	c := connect(t, &fakemodel.Server{Pace: time.Millisecond}, llm.Limits{Silence: silence})
 	first := true
 	_, err := c.Chat(t.Context(), question("count to 3"), func(string) error {
 		if first {
@@ -253,7 +253,7 @@ func TestChat_SlowReaderIsNotIdleTimeout(t *testing.T) {
 }
 
 func TestChat_CallerCanCancel(t *testing.T) {
-	c := connect(t, fake.New(), llm.Limits{})
+	c := connect(t, fakemodel.New(), llm.Limits{})
 	enough := errors.New("enough")
 	_, err := c.Chat(t.Context(), question("never stop"), func(string) error { return enough })
 	sameError(t, err, enough)
@@ -271,13 +271,13 @@ func TestChat_CallerCanCancel(t *testing.T) {
 }
 
 func TestChat_SendsOnlyRequestAndKey(t *testing.T) {
-	s := fake.New()
+	s := fakemodel.New()
 	req := llm.Request{MaxTokens: 50, Messages: []llm.Message{
 		{Role: "user", Content: `{"source":1,"from":"Ann","text":"The ferry leaves at nine"}` + "\n" + `{"source":2,"from":"Bob","text":"Bring tea"}`},
 		{Role: "user", Content: "When is the ferry?"},
 	}}
 	text, r, err := chat(t, connect(t, s, llm.Limits{}), req)
-	if want := fake.Preface + " This is closest to your question:\n\nAnn: “The ferry leaves at nine” [1]"; text != want || err != nil {
+	if want := fakemodel.Preface + " This is closest to your question:\n\nAnn: “The ferry leaves at nine” [1]"; text != want || err != nil {
 		t.Errorf("answer = %q, %v, want %q", text, err, want)
 	}
 	if want := (llm.Result{Finish: "stop", PromptTokens: 11, CompletionTokens: 19}); !reflect.DeepEqual(r, want) {
@@ -302,7 +302,7 @@ func TestChat_SendsOnlyRequestAndKey(t *testing.T) {
 func TestChat_AssemblesToolCalls(t *testing.T) {
 	req := question(`weather {"city":"Tromsø","days":2} and clock {"zone":"😀"}`)
 	req.Tools = []llm.Tool{{Function: llm.Function{Name: "weather"}}, {Function: llm.Function{Name: "clock"}}, {Function: llm.Function{Name: "other"}}}
-	_, r, err := chat(t, connect(t, fake.New(), llm.Limits{}), req)
+	_, r, err := chat(t, connect(t, fakemodel.New(), llm.Limits{}), req)
 	want := `tool_calls [{call_1_0 function {weather {"city":"Tromsø","days":2}} {{}}} {call_1_1 function {clock {"zone":"😀"}} {{}}}] <nil>`
 	if got := fmt.Sprint(r.Finish, " ", r.ToolCalls, err); got != want {
 		t.Errorf("result = %s, want %s", got, want)
@@ -313,7 +313,7 @@ func TestChat_ThousandConcurrentStreams(t *testing.T) {
 	const streams = 1000
 	var arrived atomic.Int32
 	all := make(chan struct{})
-	c := connect(t, &fake.Server{DiscardRequests: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
+	c := connect(t, &fakemodel.Server{DiscardRequests: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
 		if arrived.Add(1) == streams {
 			close(all)
 		}

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/llm"
-	"kith.example/internal/llm/fake"
 )
 
 func TestChat_AdaptsToRejectedParameters(t *testing.T) {
@@ -30,7 +30,7 @@ func TestChat_AdaptsToRejectedParameters(t *testing.T) {
 		{"another error", 404, map[string]string{"model": secret + " model_not_found"}, 2, "max_tokens", "404 (model_not_found)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := fake.New()
+			s := fakemodel.New()
 			s.Script = func(n int, w http.ResponseWriter, _ *http.Request) bool {
 				for parameter, message := range c.rejects {
 					if strings.Contains(string(s.Requests()[n].Body), parameter) {
@@ -59,7 +59,7 @@ func TestChat_AdaptsToRejectedParameters(t *testing.T) {
 func TestChat_WaitsWhileModelLoads(t *testing.T) {
 	t.Parallel()
 	loading := answers(503, "application/json", `{"error":{"message":"Loading model","type":"unavailable_error","code":503}}`)
-	s := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	s := &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			loading(w, r)
 		}

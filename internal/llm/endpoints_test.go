@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/llm"
-	"kith.example/internal/llm/fake"
 )
 
 func TestClient_EmbedsModeratesAndTranscribes(t *testing.T) {
-	s := fake.New()
+	s := fakemodel.New()
 	c := connect(t, s, llm.Limits{})
 	e, err := c.Embed(t.Context(), llm.EmbedRequest{Model: "other", Texts: []string{"red boat", "green tea", "boat, red"}, Dimensions: 16})
 	if err != nil || len(e.Vectors[1]) != 16 || e.Tokens != 6 || !slices.Equal(e.Vectors[0], e.Vectors[2]) || slices.Equal(e.Vectors[0], e.Vectors[1]) {
@@ -70,7 +70,7 @@ func TestClient_LimitsUnstreamedResponses(t *testing.T) {
 	sameError(t, err, llm.ErrSilent)
 	_, err = c.Transcribe(t.Context(), llm.Audio{})
 	sameError(t, err, llm.ErrTooLong)
-	text, err := connect(t, fake.New(), llm.Limits{Bytes: 4}).Transcribe(t.Context(), llm.Audio{})
+	text, err := connect(t, fakemodel.New(), llm.Limits{Bytes: 4}).Transcribe(t.Context(), llm.Audio{})
 	sameError(t, err, llm.ErrTooLarge)
 	if text != "I am" {
 		t.Errorf("transcript = %q, want its first four bytes", text)

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/payment"
-	"kith.example/internal/payment/fake"
 )
 
 // buy returns a paid checkout.
@@ -19,7 +19,7 @@ func buy(t *testing.T, p payment.Provider, req payment.CheckoutRequest) *payment
 	t.Helper()
 	page, err := p.CreateCheckout(t.Context(), req)
 	must(t, err)
-	must(t, fake.Pay(page.URL))
+	must(t, fakepayment.Pay(page.URL))
 	paid, err := p.Capture(t.Context(), page.ID)
 	must(t, err)
 	return paid
@@ -70,12 +70,12 @@ func TestProvider_ThrottledRequestCanBeRepeated(t *testing.T) {
 	server, provider := startFake(t)
 	page, err := provider.CreateCheckout(t.Context(), shirt)
 	must(t, err)
-	must(t, fake.Pay(page.URL))
-	server.Intercept(func(r *http.Request) fake.Fault {
+	must(t, fakepayment.Pay(page.URL))
+	server.Intercept(func(r *http.Request) fakepayment.Fault {
 		if strings.HasSuffix(r.URL.Path, "/capture") {
-			return fake.Throttle
+			return fakepayment.Throttle
 		}
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	if _, err := provider.Capture(t.Context(), page.ID); !isTemporary(err) {
 		t.Errorf("Capture = %v, want a temporary error", err)
@@ -88,9 +88,9 @@ func TestProvider_ThrottledRequestCanBeRepeated(t *testing.T) {
 
 func TestProvider_TimeoutIsTemporary(t *testing.T) {
 	server, provider := startFake(t)
-	server.Intercept(func(r *http.Request) fake.Fault {
+	server.Intercept(func(r *http.Request) fakepayment.Fault {
 		<-r.Context().Done()
-		return fake.LoseRequest
+		return fakepayment.LoseRequest
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
@@ -104,11 +104,11 @@ func TestProvider_EmptyPageIsTemporaryError(t *testing.T) {
 	server, provider := startFake(t)
 	paid := buy(t, provider, shirt)
 	var requests atomic.Int64
-	server.Intercept(func(*http.Request) fake.Fault {
+	server.Intercept(func(*http.Request) fakepayment.Fault {
 		if requests.Add(1) > 100 {
-			return fake.Forbid
+			return fakepayment.Forbid
 		}
-		return fake.EmptyPage
+		return fakepayment.EmptyPage
 	})
 	_, periodErr := provider.LastPeriod(t.Context(), "sub_1")
 	_, refundErr := provider.Refund(t.Context(), paid.Payment, shirt.Currency, 1)

@@ -13,19 +13,19 @@ import (
 	"strings"
 	"testing"
 
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/payment"
-	"kith.example/internal/payment/fake"
 )
 
 // stripe-mock has no state, so the fake drives the scenarios, and stripe-mock validates a copy of each request.
 func TestStripeMock_AcceptsEveryRequest(t *testing.T) {
-	mock, server := startStripeMock(t), fake.New()
-	server.Intercept(func(r *http.Request) fake.Fault {
+	mock, server := startStripeMock(t), fakepayment.New()
+	server.Intercept(func(r *http.Request) fakepayment.Fault {
 		t.Log(r.Method, r.URL.Path)
 		if err := validate(r.Method, mock+r.URL.RequestURI(), r.PostForm.Encode()); err != nil {
 			t.Errorf("%s %s: %v", r.Method, r.URL.Path, err)
 		}
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	front := httptest.NewServer(server)
 	defer front.Close()

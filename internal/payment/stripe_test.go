@@ -11,8 +11,8 @@ import (
 
 	"github.com/stripe/stripe-go/v85"
 
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/payment"
-	"kith.example/internal/payment/fake"
 )
 
 var shirt = payment.CheckoutRequest{Reference: "order-1", Title: "Shirt", Currency: "ISK", Amount: 2000, ReturnURL: "https://chat.example/"}
@@ -24,8 +24,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func startFake(t *testing.T) (*fake.Server, payment.Provider) {
-	server := fake.New()
+func startFake(t *testing.T) (*fakepayment.Server, payment.Provider) {
+	server := fakepayment.New()
 	front := httptest.NewServer(server)
 	t.Cleanup(front.Close)
 	return server, payment.New(payment.FakeAccount(front.URL, "shop"), nil)
@@ -35,7 +35,7 @@ func TestProvider_Payments(t *testing.T) {
 	server, provider := startFake(t)
 	testPayments(t, provider)
 	// Stripe counts ISK in hundredths, although the currency has no minor unit.
-	if got, want := server.Totals(), (fake.Totals{Charges: 1, Charged: 200_000, Customers: 1}); got != want {
+	if got, want := server.Totals(), (fakepayment.Totals{Charges: 1, Charged: 200_000, Customers: 1}); got != want {
 		t.Errorf("Totals = %+v, want %+v", got, want)
 	}
 	if _, err := provider.Checkout(t.Context(), "cs_missing"); !errors.Is(err, payment.ErrRejected) {
@@ -58,7 +58,7 @@ func testPayments(t *testing.T, p payment.Provider) {
 		page, err := p.CreateCheckout(t.Context(), req)
 		must(t, err)
 		if test.pay {
-			must(t, fake.Pay(page.URL))
+			must(t, fakepayment.Pay(page.URL))
 		}
 		for _, send := range []request{test.end, p.Capture, p.Cancel} {
 			if c, err := send(t.Context(), page.ID); err != nil || c.Status != test.want || c.Amount != req.Amount || c.Reference != req.Reference {
@@ -72,13 +72,13 @@ func TestProvider_CancelRacesWithBuyer(t *testing.T) {
 	server, provider := startFake(t)
 	page, err := provider.CreateCheckout(t.Context(), shirt)
 	must(t, err)
-	server.Intercept(func(r *http.Request) fake.Fault {
-		if strings.HasSuffix(r.URL.Path, "/expire") && fake.Pay(page.URL) != nil {
+	server.Intercept(func(r *http.Request) fakepayment.Fault {
+		if strings.HasSuffix(r.URL.Path, "/expire") && fakepayment.Pay(page.URL) != nil {
 			t.Error("the buyer could not pay")
 		}
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
-	if _, err := provider.Cancel(t.Context(), page.ID); err != nil || server.Totals() != (fake.Totals{}) {
+	if _, err := provider.Cancel(t.Context(), page.ID); err != nil || server.Totals() != (fakepayment.Totals{}) {
 		t.Errorf("Cancel = %v with %+v, want no hold", err, server.Totals())
 	}
 }
@@ -98,7 +98,7 @@ func testSubscription(t *testing.T, p payment.Provider) {
 	req.Customer, req.Interval = customer, "month"
 	page, err := p.CreateCheckout(t.Context(), req)
 	must(t, err)
-	must(t, fake.Pay(page.URL))
+	must(t, fakepayment.Pay(page.URL))
 	paid, err := p.Checkout(t.Context(), page.ID)
 	must(t, err)
 	if s, err := p.Subscription(t.Context(), paid.Subscription); err != nil || !s.Active || !s.Renews {
@@ -128,7 +128,7 @@ func testRefunds(t *testing.T, p payment.Provider) {
 		req.Interval = interval
 		page, err := p.CreateCheckout(t.Context(), req)
 		must(t, err)
-		must(t, fake.Pay(page.URL))
+		must(t, fakepayment.Pay(page.URL))
 		paid, err := p.Capture(t.Context(), page.ID)
 		must(t, err)
 		id, amount := paid.Payment, int64(500)
@@ -166,7 +166,7 @@ func TestProvider_PendingRefundIsNotRepeated(t *testing.T) {
 	server, provider := startFake(t)
 	page, err := provider.CreateCheckout(t.Context(), shirt)
 	must(t, err)
-	must(t, fake.Pay(page.URL))
+	must(t, fakepayment.Pay(page.URL))
 	paid, err := provider.Capture(t.Context(), page.ID)
 	must(t, err)
 	server.SetRefundStatus("pending")
@@ -189,7 +189,7 @@ func TestProvider_ListsEveryPage(t *testing.T) {
 	for range count {
 		page, err := provider.CreateCheckout(t.Context(), req)
 		must(t, err)
-		must(t, fake.Pay(page.URL))
+		must(t, fakepayment.Pay(page.URL))
 	}
 	seen := map[string]bool{}
 	for s, err := range provider.Subscriptions(t.Context()) {
@@ -231,7 +231,7 @@ func TestProvider_Chargebacks(t *testing.T) {
 }
 
 // testChargebacks disputes a payment and a subscription in each status.
-func testChargebacks(t *testing.T, server *fake.Server, p payment.Provider) {
+func testChargebacks(t *testing.T, server *fakepayment.Server, p payment.Provider) {
 	req := shirt
 	req.Reference = "disputed"
 	buy(t, p, req)

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/loadtest"
 	"kith.example/loadtest/features"
 )
@@ -55,7 +55,7 @@ func (c *LoadAssistantCmd) Run() error {
 	if err != nil {
 		return fmt.Errorf("start the fake model server: %w", err)
 	}
-	model := &fake.Server{Pace: c.Pace, DiscardRequests: true}
+	model := &fakemodel.Server{Pace: c.Pace, DiscardRequests: true}
 	server := &http.Server{Handler: model, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(ln) }() // A failure surfaces as failed answers.
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
@@ -69,5 +69,5 @@ func (c *LoadAssistantCmd) Run() error {
 // loadAssistant returns the server settings that configure the test's assistant.
 func loadAssistant(url string, streams int) []string {
 	const at = "assistants." + features.AssistantName
-	return []string{at + ".url=" + url + "/v1", at + ".model=" + fake.Model, fmt.Sprint(at, ".max_streams=", streams)}
+	return []string{at + ".url=" + url + "/v1", at + ".model=" + fakemodel.Model, fmt.Sprint(at, ".max_streams=", streams)}
 }

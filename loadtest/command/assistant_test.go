@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/loadtest"
 	"kith.example/loadtest/features"
 )
 
-func runAssistantLoad(t *testing.T, model *fake.Server) (*loadtest.Report, error) {
+func runAssistantLoad(t *testing.T, model *fakemodel.Server) (*loadtest.Report, error) {
 	model.Pace = 5 * time.Millisecond
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
@@ -28,7 +28,7 @@ func TestLoadAssistant_MeasuresStreams(t *testing.T) {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	report, err := runAssistantLoad(t, fake.New())
+	report, err := runAssistantLoad(t, fakemodel.New())
 	must(t, err)
 	wantObjectiveFigures(t, "assistant", report)
 	var table bytes.Buffer
@@ -40,7 +40,7 @@ func TestLoadAssistant_MeasuresStreams(t *testing.T) {
 
 func TestLoadAssistant_DetectsWrongAnswer(t *testing.T) {
 	t.Parallel()
-	_, err := runAssistantLoad(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+	_, err := runAssistantLoad(t, &fakemodel.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		body, _ := io.ReadAll(r.Body)
 		wrong := bytes.Contains(body, []byte("count to 200"))
 		if wrong {

@@ -17,7 +17,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/loadtest"
 )
 
@@ -38,7 +38,7 @@ const (
 type assistantLoad struct {
 	plan   loadtest.Plan
 	server *loadtest.Server
-	model  *fake.Server
+	model  *fakemodel.Server
 	askers []*asker
 	run    uint32
 }
@@ -77,7 +77,7 @@ type burst struct {
 // Assistant measures concurrently streaming answers, one per direct conversation. Each user requests three
 // answers: an endless one, which is stopped after memory is measured, a short one and a long one. The CPU
 // difference between the last two gives the cost per chunk.
-func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *fake.Server) (*loadtest.Report, error) {
+func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *fakemodel.Server) (*loadtest.Report, error) {
 	l := &assistantLoad{plan: p, server: s, model: model, run: rand.Uint32(), askers: make([]*asker, p.Users)}
 	defer l.close()
 	shown := p.Progress.Running("ramping up", loadtest.JoinTimeout, nil)
@@ -271,7 +271,7 @@ func (l *assistantLoad) close() {
 
 // counted returns the fake model's response to "count to n".
 func counted(n int) string {
-	text := []byte(fake.Preface)
+	text := []byte(fakemodel.Preface)
 	for i := range n {
 		text = fmt.Append(text, " ", i+1)
 	}

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 )
 
 // withAssistant starts a server whose assistant uses the fake model. env holds the environment variables for a client
 // program, whose user is in a group with a message about a ferry.
-func withAssistant(t *testing.T) (s *server, model *fake.Server, env []string) {
+func withAssistant(t *testing.T) (s *server, model *fakemodel.Server, env []string) {
 	requireNode(t)
-	model = fake.New()
+	model = fakemodel.New()
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	s = startWith(t, fmt.Sprintf("[assistants.sage]\nurl = %q\nmodel = \"big\"\nembedding_model = \"small\"\nprovider = \"Acme\"\n"+

@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 )
 
 // startBotServer starts a server with the fake payment provider.
 func startBotServer(t *testing.T) *server {
-	provider := httptest.NewServer(fake.New())
+	provider := httptest.NewServer(fakepayment.New())
 	t.Cleanup(provider.Close)
 	s := startWith(t, fmt.Sprintf("[payments]\nfake_url = %q\n", provider.URL))
 	_, err := s.configure() // `kith bot` needs the ports that the server has chosen.

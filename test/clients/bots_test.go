@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 )
 
 // Each library implements the same bot. The scenarios in this file act as its users, through the native API.
@@ -128,6 +128,6 @@ func testShop(t *testing.T, chat botChat) {
 		return checkJSON(chat.user.post(t, "Payments.GetOrder", object{"order_id": order}), `"READY"`)
 	})
 	checkout := chat.user.post(t, "Payments.Checkout", object{"order_id": order, "shipping_option_id": "post"})
-	must(t, fake.Pay(checkout["url"].(string)))
+	must(t, fakepayment.Pay(checkout["url"].(string)))
 	chat.awaitReply(t, "Paid 2500 USD, shipping to London")
 }

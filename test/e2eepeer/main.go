@@ -15,7 +15,7 @@ import (
 	"os"
 	"time"
 
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 )
 
 const syncEvery = 200 * time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"kith.example/actors/pb"
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 )
 
 // run runs the operations on a device, and passes the others to runInChat.

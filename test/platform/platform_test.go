@@ -17,7 +17,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
@@ -25,7 +25,7 @@ import (
 type cloud struct {
 	*servertest.Server
 	t        *testing.T
-	provider *fake.Server
+	provider *fakepayment.Server
 }
 
 // A caller is a developer, an app's backend or an app's user.
@@ -37,7 +37,7 @@ type caller struct {
 
 func start(t *testing.T, set ...string) *cloud {
 	t.Parallel()
-	provider := fake.New()
+	provider := fakepayment.New()
 	provider.HoldEvents()
 	payments := httptest.NewServer(provider)
 	t.Cleanup(payments.Close)
@@ -257,7 +257,7 @@ func TestPlans_FollowTheSubscription(t *testing.T) {
 		t.Errorf("open checkouts = %d, want 1", got)
 	}
 	dev.call("Apps.Refresh", `{"app":"shop"}`).Want(t, 200, `"plan":"free"`)
-	must(t, fake.Pay(url))
+	must(t, fakepayment.Pay(url))
 	dev.call("Apps.Refresh", `{"app":"shop"}`).Want(t, 200, `"plan":"pro"`)
 	dev.call("Apps.Refresh", `{"app":"game"}`).Want(t, 200, `"plan":"free"`)
 	dev.try("Apps.Subscribe", `{"app":"shop","plan":"max"}`).Want(t, 409, "app_already_subscribed")
@@ -281,8 +281,8 @@ func TestDevelopers_LeaveWhileTheirUsersWrite(t *testing.T) {
 	dev := c.signUp("devon")
 	ann := dev.create("shop", "ann", "bob").actingAs("ann")
 	game := dev.create("game")
-	must(t, fake.Pay(dev.checkout("shop", "pro")))
-	must(t, fake.Pay(dev.checkout("game", "pro")))
+	must(t, fakepayment.Pay(dev.checkout("shop", "pro")))
+	must(t, fakepayment.Pay(dev.checkout("game", "pro")))
 	c.deliverEvents()
 	c.operate("Tenants.Delete", &pb.DeleteTenantRequest{Number: game.tenantNumber()})
 	dev.call("Apps.List", `{}`).WantNot(t, "game")

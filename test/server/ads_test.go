@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"kith.example/gateway/adminapi"
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
@@ -17,13 +17,13 @@ func TestAds_ChargesOnceAndOnlyIfApproved(t *testing.T) {
 	const ad = `{"advertiser":"Shop","text":%q,"url":"https://example.com"}`
 	id := ann.call("Ads.Create", `{"request_id":"1","max_viewers":300,"ad":`+ad+`}`, "Sale").Field("campaign_id")
 	checkout := func() string { return ann.call("Ads.Pay", `{"campaign_id":%s}`, id).Field("url") }
-	payAndDecide := func(outcome string, want fake.Totals) {
+	payAndDecide := func(outcome string, want fakepayment.Totals) {
 		t.Helper()
 		url := checkout()
 		if again := checkout(); again != url {
 			t.Errorf("the second checkout = %s, want %s", again, url)
 		}
-		must(t, fake.Pay(url))
+		must(t, fakepayment.Pay(url))
 		events := deliverHeldEvents(t, provider)
 		ann.tryCall("Ads.Pay", `{"campaign_id":%s}`, id).Want(t, 409, "ad_status_conflict")
 		s.AwaitSettled()
@@ -38,8 +38,8 @@ func TestAds_ChargesOnceAndOnlyIfApproved(t *testing.T) {
 			t.Errorf("after %s, Totals = %+v, want %+v", outcome, got, want)
 		}
 	}
-	payAndDecide("REJECT_AD", fake.Totals{})
+	payAndDecide("REJECT_AD", fakepayment.Totals{})
 	ann.call("Ads.Edit", `{"campaign_id":%s,"ad":`+ad+`}`, id, "Hats")
-	payAndDecide("APPROVE_AD", fake.Totals{Charges: 1, Charged: 300})
+	payAndDecide("APPROVE_AD", fakepayment.Totals{Charges: 1, Charged: 300})
 	ann.call("Ads.List", `{}`).Want(t, 200, "RUNNING")
 }

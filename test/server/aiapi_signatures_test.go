@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"testing"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 )
 
 func TestAITools_ReturnThoughtSignatures(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, &fake.Server{Gemini: true})
+	w := newAIFixture(t, &fakemodel.Server{Gemini: true})
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, w.createHarbourTribe())
 	w.chat("search_messages ferry", `"kith_tools":["search_messages"]`).Want(t, 200, `"finish_reason":"stop"`)
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"kith.example/gateway/adminapi"
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server/servertest"
 )
 
@@ -22,12 +22,12 @@ import (
 type aiFixture struct {
 	*testServer
 	t        *testing.T
-	model    *fake.Server
+	model    *fakemodel.Server
 	ann      []string
 	settings []string
 }
 
-func newAIFixture(t *testing.T, model *fake.Server, settings ...string) *aiFixture {
+func newAIFixture(t *testing.T, model *fakemodel.Server, settings ...string) *aiFixture {
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	w := &aiFixture{t: t, model: model, settings: append([]string{
@@ -125,8 +125,8 @@ func (w *aiFixture) awaitEnding(ending string) {
 // modelInput returns all requests that the model has received.
 func (w *aiFixture) modelInput() string { return fmt.Sprint(w.model.Requests()) }
 
-func scriptedModel(h http.HandlerFunc) *fake.Server {
-	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+func scriptedModel(h http.HandlerFunc) *fakemodel.Server {
+	return &fakemodel.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		h(w, r)
 		return true
 	}}
@@ -156,7 +156,7 @@ func streamThenStall(w http.ResponseWriter, r *http.Request) {
 
 func TestAIAPI_RefusedRequestIsNeitherCountedNorSent(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	w.chat(strings.Repeat("a", 1<<20)).Want(t, 413, `{"error":{"code":"too_large"`)
 	for body, want := range map[string]string{
 		`[]`: "a JSON object", chatBody("a") + "}": "a JSON object", "\xff": "UTF-8", strings.Repeat("[", 100_000): "a JSON object",
@@ -183,7 +183,7 @@ func TestAIAPI_RefusedRequestIsNeitherCountedNorSent(t *testing.T) {
 
 func TestAIAPI_CountsAndRecordsQuestions(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
+	w := newAIFixture(t, fakemodel.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
 	w.callOK("ann", "Assistants.Grant", `{"assistant":"assistant~sage","scope":"TAGS","seconds":60}`)
 	w.chat("count to 9", `"max_tokens":999`).Want(t, 200, `1 2 3 4"`)
 	uses := w.callOK("ann", "Assistants.Usage", `{}`).Want(t, 200, `"by_api":true,"fields":["QUESTION"],"digest":"`).
@@ -203,7 +203,7 @@ func TestAIAPI_CountsAndRecordsQuestions(t *testing.T) {
 
 func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	key := func(scopes ...string) string {
 		return w.runKey(t, adminapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
 	}
@@ -303,7 +303,7 @@ func TestAIAPI_DropsClientThatDoesNotRead(t *testing.T) {
 func TestAIAPI_ReusesConnectionAfterLongAnswer(t *testing.T) {
 	t.Parallel()
 	withGrowingTimeout(t, func(timeout time.Duration) error {
-		w := newAIFixture(t, &fake.Server{Pace: timeout / 50}) // Each answer takes longer than the timeouts.
+		w := newAIFixture(t, &fakemodel.Server{Pace: timeout / 50}) // Each answer takes longer than the timeouts.
 		w.restartWith("http.body_timeout="+timeout.String(), "http.write_timeout="+timeout.String())
 		c := w.openChat(chatBody("count to 60", streamed), w.ann)
 		for _, next := range []string{chatBody("count to 60"), chatBody("count to 60", streamed)} {
@@ -355,7 +355,7 @@ func TestAIAPI_HidesProviderErrors(t *testing.T) {
 		{streamDeltas("data: {canary\n\n", manyWords), 200, `data: {"error":{"code":"model_failed"`, "FAILED"},
 		{streamDeltas(modelDone, `{"content":"`+strings.Repeat("a ", 70_000)+`"}`), 200, `"finish_reason":"length"`, "TOO_LARGE"},
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		cases[n].model(w, r)
 		return true
 	}})
@@ -384,7 +384,7 @@ func TestAIAPI_ModeratesInputAndOutput(t *testing.T) {
 		streamDeltas(modelDone, manyWords, `{"content":"Buy mira"}`, `{"content":"cle pills now"}`),
 		streamDeltas(modelDone, `{"tool_calls":[{"function":{"name":"f","arguments":`+hidden+`}}]}`),
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		answers[n/2](w, r)
 		return true
 	}},
@@ -423,7 +423,7 @@ func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
 		// A person reads "\fake" as "fake", although \f is an escape.
 		streamDeltas(modelDone, `{"content":"[\"\\fake pills\"]"}`),
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		answers[n/2](w, r)
 		return true
 	}},
@@ -444,7 +444,7 @@ func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		answers[n/2](w, r)
 		return true
 	}})
@@ -455,7 +455,7 @@ func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
 
 func TestAIAPI_RequiresAgeAndRestrictsMinors(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13",
+	w := newAIFixture(t, fakemodel.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")
 	w.Post(t, "chat/completions", chatBody("beer"), w.authHeader("kid")...).Want(t, 403, `"code":"restricted"`)
 	w.callOK("kid", "Ages.Declare", `{"birth_date":%q,"country":"US"}`, time.Now().AddDate(-17, 0, 0).Format(time.DateOnly))
@@ -478,7 +478,7 @@ func TestAIAPI_RefusesDuringModerationOutage(t *testing.T) {
 	t.Parallel()
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()
-	w := newAIFixture(t, fake.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
+	w := newAIFixture(t, fakemodel.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
 	w.chat("hello").Want(t, 503, "reviewer_down")
 	w.Post(t, "moderations", `{"input":"a"}`, w.ann...).Want(t, 503, "reviewer_down")
 	w.awaitEnding("UNREVIEWED")
@@ -489,7 +489,7 @@ func TestAIAPI_RefusesDuringModerationOutage(t *testing.T) {
 
 func TestAIAPI_RejectsTooManyJSONValues(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	calls := `{"model":"sage","messages":[{"role":"user","content":"a","tool_calls":[{}` + strings.Repeat(",{}", 80_000) + `]}]}`
 	if got := w.Post(t, "chat/completions", calls, w.ann...); got.StatusCode != 400 || !strings.Contains(got.Text, "values") {
 		t.Errorf("got %d %.200s, want it refused", got.StatusCode, got.Text)

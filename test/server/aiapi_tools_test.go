@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server/servertest"
 )
 
@@ -73,7 +73,7 @@ const nothingFound = `{"note":"Nothing was found."}`
 
 func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	tribe := w.createHarbourTribe()
 	other := w.callOK("ann", "Groups.Create", `{"request_id":"g","name":"canary club"}`).Field("conversation_id")
 	w.send("ann", other, "ferry canary")
@@ -110,7 +110,7 @@ func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 
 func TestAITools_RespectGrantRange(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	tribe := w.createHarbourTribe()
 	next := func() int64 { // Returns a timestamp that separates earlier messages from later messages.
 		after := w.Host.Now().UnixMilli() + 1
@@ -171,7 +171,7 @@ func TestAITools_LimitCalls(t *testing.T) {
 func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
 	t.Parallel()
 	var until atomic.Int64
-	w := newAIFixture(t, &fake.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
 		<-time.After(time.Until(time.UnixMilli(until.Load() + 100)))
 		return false
 	}})
@@ -190,7 +190,7 @@ func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
 func TestAITools_RevokedGrantEndsAnswer(t *testing.T) {
 	t.Parallel()
 	revoked := make(chan struct{})
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 1 {
 			streamDeltas("", manyWords)(w, r)
 			select {
@@ -215,7 +215,7 @@ func TestAITools_RevokedGrantEndsAnswer(t *testing.T) {
 
 func TestAITools_SkipWithheldResultsAndReportMore(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	tribe := w.createHarbourTribe()
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
 	w.send("bob-canary", tribe, "The ferry leaves at nine")

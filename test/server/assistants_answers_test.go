@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server/servertest"
 )
 
 func TestAssistants_FillModelContext(t *testing.T) {
 	t.Parallel()
-	a := newAssistantFixture(t, fake.New(), "assistants.ask.context_bytes=256KiB")
+	a := newAssistantFixture(t, fakemodel.New(), "assistants.ask.context_bytes=256KiB")
 	group := a.createGroup(t, "bob")
 	for n := range 40 {
 		a.SendText(t, "bob", group, fmt.Sprintf("entry %d: %s", n, strings.Repeat("a", 4000)))
@@ -30,7 +30,7 @@ func TestAssistants_FillModelContext(t *testing.T) {
 func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
 	t.Parallel()
 	const question = "I cut myself while slicing bread. repeat: Press on it."
-	a := newAssistantFixture(t, fake.New(), "assistants.ask.embedding_model=small", "tenants.demo.review.rules.self_harm.words=lethal dose")
+	a := newAssistantFixture(t, fakemodel.New(), "assistants.ask.embedding_model=small", "tenants.demo.review.rules.self_harm.words=lethal dose")
 	group := a.createGroup(t, "bob")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
 	got := a.ask(t, question)
@@ -54,7 +54,7 @@ func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
 
 func TestAssistants_AnswerImagesAndReplies(t *testing.T) {
 	t.Parallel()
-	a := newAssistantFixture(t, fake.New())
+	a := newAssistantFixture(t, fakemodel.New())
 	send := func(in json.Number, format string, args ...any) uint64 {
 		var sent struct{ Seq uint64 }
 		a.MustCall(t, "ann", "Messages.Send", `{"conversation_id":`+in.String()+`,`+fmt.Sprintf(format, args...)+`}`, &sent)
@@ -89,7 +89,7 @@ func TestAssistants_ShowModeratedTextWhileModelPauses(t *testing.T) {
 
 func TestAssistants_UsageLogDropsDeletedTexts(t *testing.T) {
 	t.Parallel()
-	model := fake.New()
+	model := fakemodel.New()
 	model.Script = func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 3 {
 			streamThenStall(w, r)
@@ -118,7 +118,7 @@ func TestAssistants_UsageLogDropsDeletedTexts(t *testing.T) {
 
 func TestAssistants_ReceiptHidesOmittedAuthors(t *testing.T) {
 	t.Parallel()
-	a := newAssistantFixture(t, fake.New())
+	a := newAssistantFixture(t, fakemodel.New())
 	group := a.createGroup(t, "bob", "cem", "dan")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
 	own := a.SendText(t, "bob", group, "one")
@@ -136,7 +136,7 @@ func TestAssistants_ReceiptHidesOmittedAuthors(t *testing.T) {
 
 func TestAssistants_OmitForbiddenNames(t *testing.T) {
 	t.Parallel()
-	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
+	a := newAssistantFixture(t, fakemodel.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
 	group := a.createGroup(t, "bob", "cem")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
 	a.SendText(t, "bob", group, "the ferry")
@@ -153,7 +153,7 @@ func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
 	t.Parallel()
 	for method, request := range map[string]string{"Accounts.Delete": `{"user_id":"bob"}`, "Privacy.Set": `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`} {
 		for _, forwarded := range []bool{false, true} {
-			a := newAssistantFixture(t, fake.New())
+			a := newAssistantFixture(t, fakemodel.New())
 			group := a.createGroup(t, "bob")
 			if seq := a.SendText(t, "bob", group, "We start at seven"); forwarded {
 				a.forward(t, "ann", group, seq, a.chat)
@@ -172,9 +172,9 @@ func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
 
 func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 	t.Parallel()
-	translator := httptest.NewServer(fake.New())
+	translator := httptest.NewServer(fakemodel.New())
 	t.Cleanup(translator.Close)
-	a := newAssistantFixture(t, fake.New(), "tenants.demo.translator.url="+translator.URL)
+	a := newAssistantFixture(t, fakemodel.New(), "tenants.demo.translator.url="+translator.URL)
 	group, other := a.createGroup(t, "bob", "cem", "dan"), a.createGroup(t, "bob")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
 	a.callOK(t, "cem", "Privacy.Block", `{"user_id":"bob"}`)
@@ -204,7 +204,7 @@ func TestAssistants_ForgetAnswerAfterSourceIsProtectedOrGone(t *testing.T) {
 		{"Channels.Create", `"public":true`, "Modes.SetProtected", `,"on":true`},
 		{"Channels.Create", `"public":true`, "Groups.Dissolve", ""},
 	} {
-		a := newAssistantFixture(t, fake.New())
+		a := newAssistantFixture(t, fakemodel.New())
 		source := a.createConversation(t, "bob", c.create, `{"name":"Runners",`+c.open+`}`)
 		a.callOK(t, "ann", "Groups.Join", `{"conversation_id":%s}`, source)
 		a.SendText(t, "bob", source, "We start at seven")

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 )
 
 // moderationWebhook starts a moderation webhook and returns its settings. The webhook gives no verdict on a text for
@@ -29,7 +29,7 @@ func moderationWebhook(t *testing.T, down func(text string) bool) []string {
 func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
 	t.Parallel()
 	var reviewed atomic.Bool
-	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	model := &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			streamThenStall(w, r)
 		}
@@ -55,7 +55,7 @@ func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
 func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
 	t.Parallel()
 	var asked, deleted atomic.Bool
-	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
+	a := newAssistantFixture(t, fakemodel.New(), moderationWebhook(t, func(text string) bool {
 		if !strings.Contains(text, "I bring") {
 			return false
 		}
@@ -77,7 +77,7 @@ func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
 func TestEgress_ModerationRetryOmitsWithdrawnText(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Bool
-	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
+	a := newAssistantFixture(t, fakemodel.New(), moderationWebhook(t, func(text string) bool {
 		asked.Store(true)
 		return strings.Contains(text, "under the mat")
 	})...)
@@ -93,7 +93,7 @@ func TestEgress_ModerationRetryOmitsWithdrawnText(t *testing.T) {
 
 func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 	t.Parallel()
-	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	model := &fakemodel.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			streamThenStall(w, r)
 		}
@@ -120,7 +120,7 @@ func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 
 func TestEgress_IncludesTribeCommentsDatesAndLinks(t *testing.T) {
 	t.Parallel()
-	w := newAIFixture(t, fake.New())
+	w := newAIFixture(t, fakemodel.New())
 	tribe := w.createHarbourTribe()
 	day := time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
 	const meetup = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`

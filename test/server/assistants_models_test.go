@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 )
 
 var answerWithReasoning = streamDeltas(modelDone,
@@ -12,7 +12,7 @@ var answerWithReasoning = streamDeltas(modelDone,
 
 func TestAssistants_OmitReasoning(t *testing.T) {
 	t.Parallel()
-	model := &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+	model := &fakemodel.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		answerWithReasoning(w, r)
 		return true
 	}}
@@ -32,7 +32,7 @@ func TestTranslations_OmitReasoning(t *testing.T) {
 func TestAIAPI_KeepsStreamAliveUntilFirstToken(t *testing.T) {
 	t.Parallel()
 	loaded := make(chan struct{})
-	w := newAIFixture(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIFixture(t, &fakemodel.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		select {
 		case <-loaded:
 			answerWithReasoning(w, r)

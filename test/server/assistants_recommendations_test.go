@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 )
 
 func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 	t.Parallel()
-	a := newAssistantFixture(t, fake.New())
+	a := newAssistantFixture(t, fakemodel.New())
 	a.createConversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
 	tribe := a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
 	a.callOK(t, "cat", "Groups.Join", `{"conversation_id":%s}`, tribe)
@@ -41,7 +41,7 @@ func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 
 func TestAssistants_OmitForbiddenInterestsAndTribes(t *testing.T) {
 	t.Parallel()
-	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
+	a := newAssistantFixture(t, fakemodel.New(), "tenants.demo.review.rules.weapons.words=bomb*")
 	a.consent(t, "ann", "recommendations")
 	a.consent(t, "ann", "interests")
 	a.callOK(t, "ann", "Interests.Set", `{"tags":["kayak","bombs"]}`)

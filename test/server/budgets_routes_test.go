@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"kith.example/gateway/httpapi"
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 )
 
 // readOnlyRoutes names the routes whose GET and HEAD requests store nothing.
@@ -50,7 +50,7 @@ var routeExemptions = map[string]string{
 func TestBudget_CoversEveryRoute(t *testing.T) {
 	t.Parallel()
 	skipBeforeMidnight(t)
-	fx := newAssistantFixture(t, fake.New(), smallBudget, "assistants.ask.embedding_model=small")
+	fx := newAssistantFixture(t, fakemodel.New(), smallBudget, "assistants.ask.embedding_model=small")
 	ann := fx.clientFor(t, "ann")
 	sendUntilRefused(t, ann, fx.OpenDirect(t).String(), 6)
 	bodies := map[string]string{

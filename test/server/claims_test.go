@@ -14,9 +14,9 @@ import (
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/claims/claimstest"
 	"kith.example/internal/cli"
-	"kith.example/internal/e2ee"
-	"kith.example/internal/llm/fake"
-	fakepayment "kith.example/internal/payment/fake"
+	"kith.example/internal/demo/e2ee"
+	"kith.example/internal/demo/fakemodel"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
@@ -143,8 +143,8 @@ func TestClaims_SecretChatDeletion(t *testing.T) {
 	})
 }
 
-func startFakeModel(t *testing.T) (model *fake.Server, url string) {
-	model = fake.New()
+func startFakeModel(t *testing.T) (model *fakemodel.Server, url string) {
+	model = fakemodel.New()
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	return model, provider.URL

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith.example/actors/pb"
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 )
 
 const encryptDirects = "tenants.demo.policy.encrypt_directs=true"

@@ -15,7 +15,7 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 	"kith.example/internal/server/servertest"
 )
 

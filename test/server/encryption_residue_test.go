@@ -21,7 +21,7 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/internal/datadir"
 	"kith.example/internal/datadir/datadirtest"
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 	"kith.example/internal/server/servertest"
 	"kith.example/storage"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith.example/actors/pb"
-	"kith.example/internal/e2ee"
+	"kith.example/internal/demo/e2ee"
 )
 
 // startSecretPair starts a server on which ann and bob have one device each.

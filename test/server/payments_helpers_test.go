@@ -10,14 +10,14 @@ import (
 	"testing"
 
 	"kith.example/internal/cli"
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
 // A shop is a bot that has sent ann an invoice for 20 USD, with the fake provider.
 type shop struct {
 	t        *testing.T
-	provider *fake.Server
+	provider *fakepayment.Server
 	setting  string // connects a server to the provider
 	s        *testServer
 	bot      testBot
@@ -31,7 +31,7 @@ const invoiceParams = `{"chat_id":%d,"title":"T-shirt","description":"Cotton","p
 	"prices":[{"label":"T-shirt","amount":2200},{"label":"Discount","amount":-200}],"need_name":true,"need_shipping_address":true,"is_flexible":%v}`
 
 func newShop(t *testing.T) *shop {
-	provider := fake.New()
+	provider := fakepayment.New()
 	server := httptest.NewServer(provider)
 	t.Cleanup(server.Close)
 	return &shop{t: t, provider: provider, setting: "payments.fake_url=" + server.URL}
@@ -74,7 +74,7 @@ func (sh *shop) checkout(order, shipping string) (page string) {
 func (sh *shop) authorize() (order string) {
 	sh.t.Helper()
 	order = sh.begin()
-	must(sh.t, fake.Pay(sh.checkout(order, "")))
+	must(sh.t, fakepayment.Pay(sh.checkout(order, "")))
 	sh.nextUpdate("pre_checkout_query", order)
 	return order
 }
@@ -85,17 +85,17 @@ func (sh *shop) approve(order string) {
 }
 
 // approveWithFault approves an order, and waits until its capture has failed. The provider is then down.
-func (sh *shop) approveWithFault(order string, fault fake.Fault) {
+func (sh *shop) approveWithFault(order string, fault fakepayment.Fault) {
 	sh.t.Helper()
 	var down atomic.Bool
-	sh.provider.Intercept(func(r *http.Request) fake.Fault {
+	sh.provider.Intercept(func(r *http.Request) fakepayment.Fault {
 		if strings.HasSuffix(r.URL.Path, "/capture") {
 			down.Store(true)
 		}
 		if down.Load() {
 			return fault
 		}
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	sh.approve(order)
 	servertest.Eventually(sh.t, "the server tries to capture", down.Load)
@@ -125,7 +125,7 @@ func (sh *shop) awaitOrder(order, part string) {
 	})
 }
 
-func (sh *shop) awaitTotals(want fake.Totals) {
+func (sh *shop) awaitTotals(want fakepayment.Totals) {
 	sh.t.Helper()
 	defer func() {
 		if got := sh.provider.Totals(); got != want {
@@ -140,7 +140,7 @@ func (sh *shop) wantPaidOnce(order string) {
 	sh.t.Helper()
 	sh.nextUpdate("successful_payment", order)
 	sh.wantNoUpdate()
-	sh.awaitTotals(fake.Totals{Charges: 1, Charged: 2000, Customers: 1})
+	sh.awaitTotals(fakepayment.Totals{Charges: 1, Charged: 2000, Customers: 1})
 	if n := strings.Count(sh.buyer().call("Messages.History", `{"conversation_id":%s}`, sh.chat).Text, "payment_receipt"); n != 1 {
 		sh.t.Errorf("the chat has %d receipts, want 1", n)
 	}

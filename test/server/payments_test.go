@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"kith.example/internal/cli"
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
@@ -32,12 +32,12 @@ func TestPayments_PurchaseAndForget(t *testing.T) {
 	if again := sh.checkout(order, "post"); again != page {
 		t.Errorf("a retry returned the page %s, want %s", again, page)
 	}
-	must(t, fake.Pay(page))
+	must(t, fakepayment.Pay(page))
 	sh.nextUpdate("pre_checkout_query", `"total_amount":2500`, `"shipping_option_id":"post"`)
-	sh.awaitTotals(fake.Totals{Holds: 1, Customers: 1})
+	sh.awaitTotals(fakepayment.Totals{Holds: 1, Customers: 1})
 	sh.approve(order)
 	sh.nextUpdate("successful_payment", `"message_id":5`, `"total_amount":2500`, `"name":"Ann"`, `"provider_payment_charge_id":"pi_`)
-	for text, want := range map[string]bool{key: false, "sku-17": false, fake.TestCard: false, "Lindenweg": true, "cus_": true} {
+	for text, want := range map[string]bool{key: false, "sku-17": false, fakepayment.TestCard: false, "Lindenweg": true, "cus_": true} {
 		if got := sh.isStored(text); got != want {
 			t.Errorf("the store contains %q: %v, want %v", text, got, want)
 		}
@@ -48,7 +48,7 @@ func TestPayments_PurchaseAndForget(t *testing.T) {
 
 	sh.wantNoUpdate()
 	sh.buyer().call("Payments.Forget", `{}`)
-	sh.awaitTotals(fake.Totals{Charges: 1, Charged: 2500})
+	sh.awaitTotals(fakepayment.Totals{Charges: 1, Charged: 2500})
 	servertest.Eventually(t, "the address and the customer are gone", func() bool { return !sh.isStored("Lindenweg") && !sh.isStored("cus_") })
 	sh.buyer().call("Payments.Saved", `{}`).Want(t, 200, `"status":"DELETED"`)
 }
@@ -67,8 +67,8 @@ func TestPayments_UnreliableEvents(t *testing.T) {
 	oldPage := sh.checkout(sh.begin(), "")
 	order := sh.begin()
 	page := sh.checkout(order, "")
-	sh.awaitTotals(fake.Totals{Open: 1, Customers: 1})
-	servertest.WantError(t, "paying a replaced order", fake.Pay(oldPage), "410")
+	sh.awaitTotals(fakepayment.Totals{Open: 1, Customers: 1})
+	servertest.WantError(t, "paying a replaced order", fakepayment.Pay(oldPage), "410")
 
 	// A correctly signed event cannot claim a payment that did not happen.
 	expired := sh.provider.TakeEvents()[0]
@@ -83,7 +83,7 @@ func TestPayments_UnreliableEvents(t *testing.T) {
 	servertest.WantError(t, "a forged event", forged.Send(), "400")
 
 	// The real event is late, so polling finds the payment. Then all events repeat, in both orders.
-	must(t, fake.Pay(page))
+	must(t, fakepayment.Pay(page))
 	sh.nextUpdate("pre_checkout_query", `"total_amount":2000`)
 	events := append(sh.provider.TakeEvents(), expired, falsified)
 	sendAll := func() {
@@ -102,14 +102,14 @@ func TestPayments_UnreliableEvents(t *testing.T) {
 func TestPayments_OtherAmountIsReleased(t *testing.T) {
 	t.Parallel()
 	sh := startShop(t)
-	sh.provider.Intercept(func(r *http.Request) fake.Fault {
+	sh.provider.Intercept(func(r *http.Request) fakepayment.Fault {
 		r.Form.Set("line_items[0][price_data][unit_amount]", "1999")
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	order := sh.begin()
-	must(t, fake.Pay(sh.checkout(order, "")))
+	must(t, fakepayment.Pay(sh.checkout(order, "")))
 	sh.awaitOrder(order, "PAYMENT_FAILED")
-	sh.awaitTotals(fake.Totals{Customers: 1})
+	sh.awaitTotals(fakepayment.Totals{Customers: 1})
 	sh.wantNoUpdate()
 }
 
@@ -117,13 +117,13 @@ func TestPayments_CheckoutRetryReusesPage(t *testing.T) {
 	t.Parallel()
 	sh := startShop(t)
 	order := sh.begin()
-	sh.provider.Intercept(func(r *http.Request) fake.Fault {
-		return map[string]fake.Fault{"/v1/checkout/sessions": fake.LoseResponse}[r.URL.Path]
+	sh.provider.Intercept(func(r *http.Request) fakepayment.Fault {
+		return map[string]fakepayment.Fault{"/v1/checkout/sessions": fakepayment.LoseResponse}[r.URL.Path]
 	})
 	sh.buyer().tryCall("Payments.Checkout", `{"order_id":%q}`, order).Want(t, 503, "checkout_unavailable")
 	sh.provider.Intercept(nil)
 	sh.checkout(order, "")
-	sh.awaitTotals(fake.Totals{Open: 1, Customers: 1})
+	sh.awaitTotals(fakepayment.Totals{Open: 1, Customers: 1})
 }
 
 func TestPayments_LateAnswerReleasesHold(t *testing.T) {
@@ -134,13 +134,13 @@ func TestPayments_LateAnswerReleasesHold(t *testing.T) {
 	sh.use(startServerLater(t, sh.s.Dir, 10200*time.Millisecond, sh.setting))
 	sh.bot.tryCall("answerPreCheckoutQuery", `{"pre_checkout_query_id":%q,"ok":true}`, order).Want(t, 400, "query is too old")
 	sh.awaitOrder(order, "BOT_TIMEOUT")
-	sh.awaitTotals(fake.Totals{Customers: 1})
+	sh.awaitTotals(fakepayment.Totals{Customers: 1})
 	sh.wantNoUpdate()
 }
 
 func TestPayments_RestartDuringCapture(t *testing.T) {
 	t.Parallel()
-	for name, fault := range map[string]fake.Fault{"before the charge": fake.LoseRequest, "after the charge": fake.LoseResponse} {
+	for name, fault := range map[string]fakepayment.Fault{"before the charge": fakepayment.LoseRequest, "after the charge": fakepayment.LoseResponse} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sh := startShop(t)
@@ -158,14 +158,14 @@ func TestPayments_BotDeletedBeforeCapture(t *testing.T) {
 	t.Parallel()
 	sh := startShop(t)
 	order := sh.authorize()
-	sh.approveWithFault(order, fake.LoseRequest)
+	sh.approveWithFault(order, fakepayment.LoseRequest)
 	must(t, (&cli.BotDeleteCmd{BotFlags: cli.BotFlags{AdminFlags: sh.s.adminFlags()}, Username: "shop_bot"}).Execute(io.Discard))
 	sh.s.Close(t) // No capture may still be in flight when the provider recovers.
 	sh.provider.Intercept(nil)
 	sh.use(startServerLater(t, sh.s.Dir, time.Minute, sh.setting))
 	sh.awaitOrder(order, `"FAILED"`)
 	sh.buyer().call("Payments.Forget", `{}`)
-	sh.awaitTotals(fake.Totals{})
+	sh.awaitTotals(fakepayment.Totals{})
 }
 
 func TestPayments_BlockedBotLearnsOfPayment(t *testing.T) {
@@ -183,7 +183,7 @@ func TestPayments_BuyerErasedDuringHold(t *testing.T) {
 	sh := startShop(t)
 	order := sh.authorize()
 	sh.s.erase(t, "ann")
-	sh.awaitTotals(fake.Totals{})
+	sh.awaitTotals(fakepayment.Totals{})
 	sh.bot.tryCall("answerPreCheckoutQuery", `{"pre_checkout_query_id":%q,"ok":true}`, order).Want(t, 400, "query is too old")
 	servertest.Eventually(t, "the wallet is empty", func() bool { return !slices.ContainsFunc([]string{"Lindenweg", "cus_", "/pay/"}, sh.isStored) })
 }
@@ -196,7 +196,7 @@ func TestPayments_LeaderStopsDuringCapture(t *testing.T) {
 	sh.open(b)
 	order := sh.authorize()
 	sh.use(c)
-	sh.approveWithFault(order, fake.LoseResponse)
+	sh.approveWithFault(order, fakepayment.LoseResponse)
 	a.Close(t)
 	sh.provider.Intercept(nil)
 	sh.wantPaidOnce(order)

@@ -22,7 +22,7 @@ import (
 	"kith.example/gateway/wire"
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 )
@@ -184,7 +184,7 @@ func newPoolFixture(t *testing.T) *poolFixture {
 		fmt.Fprint(w, "<title>Tides</title>")
 	}))
 	t.Cleanup(fx.site.Close)
-	fx.assistantFixture = newAssistantFixture(t, fake.New(), append(fx.webhook.settings,
+	fx.assistantFixture = newAssistantFixture(t, fakemodel.New(), append(fx.webhook.settings,
 		"tenants.demo.accounts=kith", "tenants.demo.webhook.check=refuse",
 		"tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms",
 		"map.tile_url="+fx.site.URL+"/tiles/{z}/{x}/{y}", "map.attribution=OSM",

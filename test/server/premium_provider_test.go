@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
@@ -32,7 +32,7 @@ func TestPremium_NewKeyBlocksNoTester(t *testing.T) {
 	se.stripeKey = otherKey
 	se.restartAfter(time.Minute, premiumOn, premiumPrice, sellsAds)
 	se.user("ann").call("Ads.Refresh", `{}`)
-	must(t, fake.Pay(se.user("ann").call("Ads.Pay", `{"campaign_id":%s}`, draft).Field("url")))
+	must(t, fakepayment.Pay(se.user("ann").call("Ads.Pay", `{"campaign_id":%s}`, draft).Field("url")))
 	for _, user := range []string{"bob", "cat"} {
 		se.subscribe(user)
 		se.user(user).call("Premium.Get", `{}`).Want(t, 200, `"RENEWING"`)
@@ -56,7 +56,7 @@ func TestPremium_WrongKeyIsReportedAndLosesNoSubscription(t *testing.T) {
 	se.restartAfter(time.Minute, premiumOn, premiumPrice)
 	se.user("ann").call("Premium.Refresh", `{}`)
 	se.user("ann").call("Premium.Get", `{}`).Want(t, 200, `"RENEWING"`)
-	se.awaitMoney(fake.Totals{Charged: 3000, Subscriptions: 1})
+	se.awaitMoney(fakepayment.Totals{Charged: 3000, Subscriptions: 1})
 }
 
 func TestChargeback_EndsPremiumAndAd(t *testing.T) {
@@ -83,14 +83,14 @@ func TestChargeback_EndsPremiumAndAd(t *testing.T) {
 			se.awaitPremium("bob", false)
 			se.awaitAds(`"ended":true`)
 
-			se.provider.Intercept(func(r *http.Request) fake.Fault {
+			se.provider.Intercept(func(r *http.Request) fakepayment.Fault {
 				if r.URL.Path == "/v1/refunds" {
 					t.Error("a payment that was charged back is also refunded")
 				}
-				return fake.NoFault
+				return fakepayment.NoFault
 			})
 			se.restartAfter(2*oneDay, settings...)
-			se.awaitMoney(fake.Totals{Charged: 4000})
+			se.awaitMoney(fakepayment.Totals{Charged: 4000})
 		})
 	}
 }

@@ -10,15 +10,15 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/payment/fake"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
 )
 
 var sponsoredSettings = []string{"tenants.demo.policy.sponsored_messages=true", "tenants.demo.policy.sponsored_min_subscribers=2"}
 
 // startPremiumProvider returns a fake provider that holds its webhooks, and the settings that sell premium through it.
-func startPremiumProvider(t *testing.T) (*fake.Server, []string) {
-	provider := fake.New()
+func startPremiumProvider(t *testing.T) (*fakepayment.Server, []string) {
+	provider := fakepayment.New()
 	provider.HoldEvents()
 	server := httptest.NewServer(provider)
 	t.Cleanup(server.Close)
@@ -26,7 +26,7 @@ func startPremiumProvider(t *testing.T) (*fake.Server, []string) {
 }
 
 // deliverHeldEvents sends the provider's held webhooks in reverse order, and returns them.
-func deliverHeldEvents(t *testing.T, provider *fake.Server) []fake.Event {
+func deliverHeldEvents(t *testing.T, provider *fakepayment.Server) []fakepayment.Event {
 	events := provider.TakeEvents()
 	for _, e := range slices.Backward(events) {
 		must(t, e.Send())
@@ -49,7 +49,7 @@ func TestPremium_FollowsTheSubscription(t *testing.T) {
 		}
 	}
 	ann.tryCall("Premium.SetRenewal", `{}`).Want(t, 404, "premium_subscription_not_found")
-	must(t, fake.Pay(ann.premiumCheckout()))
+	must(t, fakepayment.Pay(ann.premiumCheckout()))
 	want("AWAITING_CHECKOUT", false)
 	events := deliverHeldEvents(t, provider)
 	want("RENEWING", true)
@@ -58,7 +58,7 @@ func TestPremium_FollowsTheSubscription(t *testing.T) {
 	ann.call("Premium.SetRenewal", `{"renews":false}`)
 	want("NOT_RENEWING", true)
 	ann.call("Premium.SetRenewal", `{"renews":true}`)
-	purchase := events[slices.IndexFunc(events, func(e fake.Event) bool { return e.Type == "checkout.session.completed" })]
+	purchase := events[slices.IndexFunc(events, func(e fakepayment.Event) bool { return e.Type == "checkout.session.completed" })]
 	provider.Renew(fmt.Sprint(purchase.Object["subscription"]), false)
 	forged := purchase
 	forged.Secret = "whsec_other"
@@ -69,7 +69,7 @@ func TestPremium_FollowsTheSubscription(t *testing.T) {
 	must(t, purchase.Send()) // A replayed purchase only causes a fetch.
 	want("PAST_DUE", false)
 
-	must(t, fake.Pay(ann.premiumCheckout()))
+	must(t, fakepayment.Pay(ann.premiumCheckout()))
 	ann.call("Premium.Refresh", `{}`)
 	want("RENEWING", true)
 	if got := provider.Totals().Subscriptions; got != 1 {
@@ -81,16 +81,16 @@ func TestPremium_DeletionCancels(t *testing.T) {
 	t.Parallel()
 	provider, settings := startPremiumProvider(t)
 	s := startServer(t, t.TempDir(), settings...)
-	must(t, fake.Pay(s.clientFor(t, "ann").premiumCheckout()))
+	must(t, fakepayment.Pay(s.clientFor(t, "ann").premiumCheckout()))
 	dan := s.clientFor(t, "dan")
-	must(t, fake.Pay(dan.premiumCheckout()))
+	must(t, fakepayment.Pay(dan.premiumCheckout()))
 	deliverHeldEvents(t, provider)
-	must(t, fake.Pay(s.clientFor(t, "bob").premiumCheckout())) // The server does not learn of this payment.
+	must(t, fakepayment.Pay(s.clientFor(t, "bob").premiumCheckout())) // The server does not learn of this payment.
 	s.clientFor(t, "cat").premiumCheckout()
 
 	var outage sync.Once
-	provider.Intercept(func(*http.Request) (fault fake.Fault) {
-		outage.Do(func() { fault = fake.LoseRequest })
+	provider.Intercept(func(*http.Request) (fault fakepayment.Fault) {
+		outage.Do(func() { fault = fakepayment.LoseRequest })
 		return fault
 	})
 	dan.call("Payments.Forget", `{}`)
@@ -116,12 +116,12 @@ func TestPremium_OnePurchaseStopsAdsOnThreeNodes(t *testing.T) {
 	// All three nodes create a checkout before any of them can store one.
 	var creating, requests sync.WaitGroup
 	creating.Add(3)
-	provider.Intercept(func(r *http.Request) fake.Fault {
+	provider.Intercept(func(r *http.Request) fakepayment.Fault {
 		if strings.HasSuffix(r.URL.Path, "/sessions") {
 			creating.Done()
 			creating.Wait()
 		}
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	urls := make([]string, 3)
 	for i, node := range []*testServer{a, b, c} {
@@ -133,7 +133,7 @@ func TestPremium_OnePurchaseStopsAdsOnThreeNodes(t *testing.T) {
 		t.Fatalf("checkout pages = %q, want one", urls)
 	}
 	c.makeLeader(t)
-	must(t, fake.Pay(urls[0]))
+	must(t, fakepayment.Pay(urls[0]))
 	ann.tryCall("Premium.Subscribe", `{}`).Want(t, 409, "premium_already_active") // Even without a webhook.
 	deliverHeldEvents(t, provider)
 	ann.call("Sponsored.Get", `{"conversation_id":%s}`, channel).WantNot(t, "Sale")

@@ -15,8 +15,8 @@ import (
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
 	"kith.example/gateway/adminapi"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/payment"
-	"kith.example/internal/payment/fake"
 	"kith.example/internal/server/servertest"
 )
 
@@ -30,7 +30,7 @@ const (
 // A seller is a server that sells ads or premium through the fake provider. Both have the same clock.
 type seller struct {
 	t        *testing.T
-	provider *fake.Server
+	provider *fakepayment.Server
 	url      string
 	s        *testServer
 	ahead    atomic.Int64 // how far the clock is ahead, as a time.Duration
@@ -41,7 +41,7 @@ type seller struct {
 }
 
 func startSeller(t *testing.T, settings ...string) *seller {
-	se := &seller{t: t, provider: fake.New()}
+	se := &seller{t: t, provider: fakepayment.New()}
 	se.provider.Now = func() time.Time { return time.Now().Add(time.Duration(se.ahead.Load())) }
 	front := httptest.NewServer(se.provider)
 	t.Cleanup(front.Close)
@@ -102,7 +102,7 @@ func (se *seller) staff() httpClient { return httpClient{se.t, se.s.HTTPURL(), b
 
 func (se *seller) subscribe(user string) {
 	se.t.Helper()
-	must(se.t, fake.Pay(se.user(user).premiumCheckout()))
+	must(se.t, fakepayment.Pay(se.user(user).premiumCheckout()))
 	se.user(user).call("Premium.Refresh", `{}`)
 }
 
@@ -112,7 +112,7 @@ func (se *seller) submitAd() (id string) {
 	ann := se.user("ann")
 	id = ann.call("Ads.Create", `{"request_id":"%d","max_viewers":1000,"ad":{"advertiser":"Shop","text":"Sale","url":"https://example.com"}}`,
 		time.Now().UnixNano()).Field("campaign_id")
-	must(se.t, fake.Pay(ann.call("Ads.Pay", `{"campaign_id":%s}`, id).Field("url")))
+	must(se.t, fakepayment.Pay(ann.call("Ads.Pay", `{"campaign_id":%s}`, id).Field("url")))
 	ann.call("Ads.Refresh", `{}`)
 	return id
 }
@@ -176,11 +176,11 @@ func (se *seller) awaitNotice(user, charged, spent, returned string) {
 }
 
 // awaitMoney waits for the provider's totals of charges, refunds, holds and subscriptions.
-func (se *seller) awaitMoney(want fake.Totals) {
+func (se *seller) awaitMoney(want fakepayment.Totals) {
 	se.t.Helper()
-	money := func() fake.Totals {
+	money := func() fakepayment.Totals {
 		t := se.provider.Totals()
-		return fake.Totals{Charged: t.Charged, Refunded: t.Refunded, Holds: t.Holds, Subscriptions: t.Subscriptions}
+		return fakepayment.Totals{Charged: t.Charged, Refunded: t.Refunded, Holds: t.Holds, Subscriptions: t.Subscriptions}
 	}
 	defer func() {
 		if got := money(); got != want {

@@ -11,8 +11,8 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/internal/cli"
+	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/payment"
-	"kith.example/internal/payment/fake"
 	"kith.example/internal/server/servertest"
 )
 
@@ -32,7 +32,7 @@ func TestRefunds_UnspentAdBudget(t *testing.T) {
 			se.callTenant("Campaigns.Pause", &pb.PauseCampaignRequest{Id: campaign(id), Paused: true})
 			se.awaitAds("STOPPED")
 			se.restartAfter(29*oneDay, sellsAds)
-			se.awaitMoney(fake.Totals{Charged: 1000})
+			se.awaitMoney(fakepayment.Totals{Charged: 1000})
 			se.restartAfter(2*oneDay, sellsAds)
 		},
 		"it expires": func(se *seller, _ string) {
@@ -47,7 +47,7 @@ func TestRefunds_UnspentAdBudget(t *testing.T) {
 			end(se, se.runAd())
 			se.awaitNotice("ann", "10.00", "2.00", "8.00")
 			se.restartAfter(40*oneDay, sellsAds)
-			se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+			se.awaitMoney(fakepayment.Totals{Charged: 1000, Refunded: 800})
 		})
 	}
 }
@@ -57,23 +57,23 @@ func TestRefunds_ErasedAdvertiser(t *testing.T) {
 	se := startSeller(t, sellsAds)
 	se.runAd()
 	se.s.erase(t, "ann")
-	se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+	se.awaitMoney(fakepayment.Totals{Charged: 1000, Refunded: 800})
 }
 
 func TestRefunds_FailedRefundIsReturnedOnce(t *testing.T) {
 	t.Parallel()
-	for name, fault := range map[string]fake.Fault{"lost request": fake.LoseRequest, "lost response": fake.LoseResponse, "declined": fake.NoFault} {
+	for name, fault := range map[string]fakepayment.Fault{"lost request": fakepayment.LoseRequest, "lost response": fakepayment.LoseResponse, "declined": fakepayment.NoFault} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			se := startSeller(t, sellsAds)
 			id := se.runAd()
-			if fault == fake.NoFault {
+			if fault == fakepayment.NoFault {
 				se.provider.SetRefundStatus("failed")
 			}
 			var tried atomic.Bool
-			se.provider.Intercept(func(r *http.Request) fake.Fault {
+			se.provider.Intercept(func(r *http.Request) fakepayment.Fault {
 				if r.Method != http.MethodPost || r.URL.Path != "/v1/refunds" {
-					return fake.NoFault
+					return fakepayment.NoFault
 				}
 				tried.Store(true)
 				return fault
@@ -87,11 +87,11 @@ func TestRefunds_FailedRefundIsReturnedOnce(t *testing.T) {
 			se.provider.SetRefundStatus("succeeded")
 			se.restartAfter(2*oneDay, sellsAds)
 			se.awaitNotice("ann", "10.00", "2.00", "8.00")
-			se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+			se.awaitMoney(fakepayment.Totals{Charged: 1000, Refunded: 800})
 
 			se.provider.ChangeRefunds("succeeded", "failed") // The bank sends the money back.
 			se.restartAfter(2*oneDay, sellsAds)
-			se.awaitMoney(fake.Totals{Charged: 1000, Refunded: 800})
+			se.awaitMoney(fakepayment.Totals{Charged: 1000, Refunded: 800})
 			se.user("ann").call("Ads.List", `{}`).WantNot(t, "Shop")
 		})
 	}
@@ -105,11 +105,11 @@ func TestRefunds_SuspendedAdvertiser(t *testing.T) {
 	se.staff().call("Users.Suspend", `{"user_id":"ann","reason":"spam"}`)
 	se.decide("APPROVE_AD")
 	se.restartAfter(time.Minute, sellsAds)
-	se.awaitMoney(fake.Totals{Charged: 1000, Holds: 1})
+	se.awaitMoney(fakepayment.Totals{Charged: 1000, Holds: 1})
 	wantContains(t, "the campaigns", se.callTenant("Campaigns.List", &pb.ListCampaignsRequest{}), "BUYER_SUSPENDED", `"ann"`)
 
 	se.staff().call("Users.Reinstate", `{"user_id":"ann"}`)
-	se.awaitMoney(fake.Totals{Charged: 2000})
+	se.awaitMoney(fakepayment.Totals{Charged: 2000})
 	servertest.Eventually(t, "both ads run", func() bool {
 		return strings.Count(se.callTenant("Campaigns.List", &pb.ListCampaignsRequest{}), "RUNNING") == 2
 	})
@@ -130,7 +130,7 @@ func TestRefunds_PremiumTurnedOff(t *testing.T) {
 	se := startSeller(t, premiumOn, premiumPrice)
 	se.subscribe("ann")
 	se.restartAfter(15*oneDay, premiumOn, premiumPrice)
-	se.awaitMoney(fake.Totals{Charged: 3000, Subscriptions: 1})
+	se.awaitMoney(fakepayment.Totals{Charged: 3000, Subscriptions: 1})
 	se.restartAfter(time.Hour)
 	servertest.Eventually(t, "the refund", func() bool { return se.provider.Totals().Refunded > 0 })
 	// A month has 28 to 31 days, of which 15 were used.
@@ -149,7 +149,7 @@ func TestRefunds_SuspendedSubscriberIsNotChargedAgain(t *testing.T) {
 	se.staff().call("Users.Suspend", `{"user_id":"ann","reason":"spam"}`)
 	se.restartAfter(time.Until(time.Now().AddDate(0, 1, -1)), premiumOn, premiumPrice)
 	se.provider.Renew("", true)
-	se.awaitMoney(fake.Totals{Charged: 9000, Subscriptions: 1})
+	se.awaitMoney(fakepayment.Totals{Charged: 9000, Subscriptions: 1})
 }
 
 func TestRefunds_TenantDeleted(t *testing.T) {
@@ -161,9 +161,9 @@ func TestRefunds_TenantDeleted(t *testing.T) {
 		t.Error("a price below Stripe's minimum was stored")
 	}
 	se.s.runTenant(t, "set acme premium.enabled=true premium.price=500 premium.stripe_secret=sk_test_fake_acme")
-	must(t, fake.Pay(httpClient{t, se.s.HTTPURL(), bearer(se.s.tenantToken(t, "acme", "ann"))}.premiumCheckout()))
+	must(t, fakepayment.Pay(httpClient{t, se.s.HTTPURL(), bearer(se.s.tenantToken(t, "acme", "ann"))}.premiumCheckout()))
 	se.s.runTenant(t, "delete acme --yes")
-	se.awaitMoney(fake.Totals{Charged: 3500, Refunded: 500, Subscriptions: 1})
+	se.awaitMoney(fakepayment.Totals{Charged: 3500, Refunded: 500, Subscriptions: 1})
 }
 
 func TestRefunds_RestoreForgetsSales(t *testing.T) {
@@ -180,9 +180,9 @@ func TestRefunds_RestoreForgetsSales(t *testing.T) {
 	original.Close(t)
 
 	var requests atomic.Int32
-	se.provider.Intercept(func(*http.Request) fake.Fault {
+	se.provider.Intercept(func(*http.Request) fakepayment.Fault {
 		requests.Add(1)
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	rehearsal := original.newDataDirWithKeys(t)
 	must(t, (&cli.RestoreCmd{Src: backup, Dest: rehearsal, Rehearsal: true}).Execute(io.Discard, io.Discard))
@@ -196,7 +196,7 @@ func TestRefunds_RestoreForgetsSales(t *testing.T) {
 	}
 
 	se.start(original.restoreWithKeys(t, backup), settings...)
-	se.awaitMoney(fake.Totals{Charged: 7000, Refunded: 3800, Subscriptions: 1})
+	se.awaitMoney(fakepayment.Totals{Charged: 7000, Refunded: 3800, Subscriptions: 1})
 	se.user("bob").call("Premium.Get", `{}`).Want(t, 200, "RENEWING")
 }
 
@@ -210,30 +210,30 @@ func TestRefunds_LeavesOtherSalesAlone(t *testing.T) {
 		for _, interval := range []string{"", "month"} {
 			page, err := se.account().CreateCheckout(t.Context(), payment.CheckoutRequest{Reference: reference, Interval: interval, Amount: 100, Currency: "USD"})
 			must(t, err)
-			must(t, fake.Pay(page.URL))
+			must(t, fakepayment.Pay(page.URL))
 			_, err = se.account().Capture(t.Context(), page.ID)
 			must(t, err)
 		}
 	}
 	se.s.Close(t)
-	se.provider.Intercept(func(r *http.Request) fake.Fault {
+	se.provider.Intercept(func(r *http.Request) fakepayment.Fault {
 		if r.Method != http.MethodGet {
 			t.Errorf("another server with the same account sent %s %s", r.Method, r.URL.Path)
 		}
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	se.start(t.TempDir(), settings...)
-	se.awaitMoney(fake.Totals{Charged: 5000, Subscriptions: 6})
+	se.awaitMoney(fakepayment.Totals{Charged: 5000, Subscriptions: 6})
 }
 
 func TestRefunds_AdoptsSalesWithoutAMark(t *testing.T) {
 	t.Parallel()
 	settings := []string{sellsAds, premiumOn, premiumPrice}
 	se := startSeller(t, settings...)
-	se.provider.Intercept(func(r *http.Request) fake.Fault {
+	se.provider.Intercept(func(r *http.Request) fakepayment.Fault {
 		r.Form.Del("metadata[kith_owner]")
 		r.Form.Del("subscription_data[metadata][kith_owner]")
-		return fake.NoFault
+		return fakepayment.NoFault
 	})
 	se.subscribe("ann")
 	se.runAd()
@@ -289,7 +289,7 @@ func TestRefunds_OfflineBot(t *testing.T) {
 				se.awaitNotice("ann", "20.00", "0.00", "20.00")
 				servertest.Eventually(t, "the refund's receipt", func() bool { return strings.Contains(history(), `"refunded":true`) })
 			}
-			se.awaitMoney(fake.Totals{Charged: 2000, Refunded: test.refunded})
+			se.awaitMoney(fakepayment.Totals{Charged: 2000, Refunded: test.refunded})
 		})
 	}
 }
@@ -301,7 +301,7 @@ func TestRefunds_BuyerErasedBeforeTheBotLearns(t *testing.T) {
 	sh.approve(order)
 	sh.awaitOrder(order, `"PAID"`)
 	sh.s.erase(t, "ann")
-	sh.awaitTotals(fake.Totals{Charges: 1, Charged: 2000, Refunded: 2000})
+	sh.awaitTotals(fakepayment.Totals{Charges: 1, Charged: 2000, Refunded: 2000})
 }
 
 func TestRefunds_RestoreKeepsADeliveredPurchase(t *testing.T) {
@@ -310,12 +310,12 @@ func TestRefunds_RestoreKeepsADeliveredPurchase(t *testing.T) {
 	order := sh.begin()
 	page := sh.checkout(order, "")
 	backup, _ := sh.s.backUp(t, "before")
-	must(t, fake.Pay(page))
+	must(t, fakepayment.Pay(page))
 	sh.nextUpdate("pre_checkout_query")
 	sh.approve(order)
 	sh.wantPaidOnce(order)
 	sh.s.Close(t)
 	sh.use(startServerLater(t, sh.s.restoreWithKeys(t, backup), 25*time.Hour, sh.setting))
 	servertest.Eventually(t, "the bot is told again", func() bool { return strings.Contains(sh.bot.call("getUpdates", `{}`).Text, "successful_payment") })
-	sh.awaitTotals(fake.Totals{Charges: 1, Charged: 2000, Customers: 1})
+	sh.awaitTotals(fakepayment.Totals{Charges: 1, Charged: 2000, Customers: 1})
 }

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/internal/llm/fake"
+	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server/servertest"
 )
 
@@ -24,14 +24,14 @@ import (
 // to both.
 type translationFixture struct {
 	*testServer
-	provider      *fake.Server
+	provider      *fakemodel.Server
 	script        atomic.Pointer[http.HandlerFunc] // answers instead of the fake
 	group         string
 	ann, bob, cat httpClient
 }
 
 func newTranslationFixture(t *testing.T, settings ...string) *translationFixture {
-	b := &translationFixture{provider: fake.New()}
+	b := &translationFixture{provider: fakemodel.New()}
 	b.provider.Script = func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		h := b.script.Load()
 		if h != nil {

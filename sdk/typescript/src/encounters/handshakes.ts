@@ -1,4 +1,4 @@
-// The Bluetooth protocol of geo/meeting and internal/phone, without I/O.
+// The Bluetooth protocol of geo/meeting and internal/demo/phone, without I/O.
 
 import { x25519 } from '@noble/curves/ed25519.js';
 import { equalBytes } from '@noble/curves/utils.js';

@@ -39,7 +39,7 @@ internal class EphemeralKey(private val key: ByteArray = ByteArray(KEY_BYTES).al
 }
 
 /**
- * The Bluetooth protocol of internal/phone, without I/O. Two phones exchange keys, and confirm the
+ * The Bluetooth protocol of internal/demo/phone, without I/O. Two phones exchange keys, and confirm the
  * encounter if they are still in range five minutes later. It is not thread-safe.
  */
 internal class Handshakes(private val clock: () -> Long, private val onEncounter: (Secret) -> Unit) {

@@ -1,4 +1,4 @@
-package fake
+package fakepayment
 
 import (
 	"crypto/rand"

@@ -1,7 +1,7 @@
-// Package fake is a payment provider for `kith dev` and tests. It serves the part of Stripe's HTTP API that
+// Package fakepayment is a payment provider for `kith dev` and tests. It serves the part of Stripe's HTTP API that
 // package payment uses, and a checkout page that accepts only test cards. Unlike stripe-mock, it keeps
 // state and rejects invalid transitions. Every API key that starts with "sk_test_" is a separate account.
-package fake
+package fakepayment
 
 import (
 	"crypto/rand"

@@ -1,4 +1,4 @@
-// Package fake implements an OpenAI-compatible server without a model, for tests, `kith dev` and `kith
+// Package fakemodel implements an OpenAI-compatible server without a model, for tests, `kith dev` and `kith
 // load assistant`. Its responses are deterministic, and identify themselves as fake:
 //
 //   - If the prompt contains sources, which are lines such as {"source":3,"from":"Ann","text":"…"}, the
@@ -13,7 +13,7 @@
 //   - Moderation flags a text that contains "flag:" followed by a category, such as flag:violence.
 //   - A translation request from internal/service/translate returns the original text with a disclaimer.
 //   - A transcript states the size of the recording.
-package fake
+package fakemodel
 
 import (
 	"bytes"
