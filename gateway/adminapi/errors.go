@@ -4,6 +4,10 @@ import "kith.example/actors/entity"
 
 // Errors that clients can receive.
 var (
+	ErrTenantNotConfigured = entity.DefineError(entity.NotFound, "tenant_not_configured",
+		"the tenant {tenant} does not exist; see kith tenant list")
+	ErrInvalidArgument = entity.DefineError(entity.Invalid, "invalid_operator_argument",
+		"invalid argument: {detail}")
 	errInvalidAdminBody = entity.DefineError(entity.Invalid, "invalid_admin_body",
 		"the request body must be JSON such as {example}")
 	errConsoleLinkExpired = entity.DefineError(entity.Unauthorized, "console_link_expired",

@@ -3,6 +3,7 @@ package adminapi
 import (
 	"time"
 
+	"kith.example/actors/tenancy"
 	"kith.example/gateway/auth"
 )
 
@@ -92,4 +93,15 @@ type TokenRequest struct {
 type Token struct {
 	Token string `json:"token"`
 	auth.Claims
+}
+
+// FindTenant returns the tenant of an operator's command. An empty name selects the only configured tenant.
+func FindTenant(tenants *tenancy.Registry, name string) (*tenancy.Tenant, error) {
+	switch t := tenants.Named(name); {
+	case t != nil:
+		return t, nil
+	case name == "":
+		return nil, ErrInvalidArgument.With("there are several tenants; choose one with --tenant")
+	}
+	return nil, ErrTenantNotConfigured.With(name)
 }

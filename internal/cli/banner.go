@@ -52,7 +52,7 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 	if c.temporary && w.KeyReminder != "" && len(n.Config.Encryption.Holders) == 0 {
 		w.KeyReminder = "Encryption key: " + n.Config.DefaultKeyFile() + " (deleted on exit; copy it if you keep a backup)"
 	}
-	w.AdminLinks = n.FirstAdminLinks()
+	w.AdminLinks = n.Operator.FirstAdminLinks()
 	if c.JSON {
 		return json.NewEncoder(out).Encode(w)
 	}

@@ -14,6 +14,7 @@ import (
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
+	"kith.example/internal/admin"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
 )
@@ -82,7 +83,7 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	if c.Gateway {
 		req.Do = adminapi.ClusterInviteGateway
 	}
-	var i server.Invitation
+	var i admin.Invitation
 	var commands strings.Builder
 	for range max(1, c.Count) {
 		err := c.do(req, &i)

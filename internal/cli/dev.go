@@ -18,6 +18,7 @@ import (
 	"kith.example/internal/demo"
 	"kith.example/internal/demo/replay"
 	"kith.example/internal/server"
+	"kith.example/internal/server/gctune"
 	"kith.example/internal/service/signin"
 )
 
@@ -130,7 +131,7 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 	model.Configure(&cfg)
 	demo.OfferPremium(&cfg)
 	cfg.Mailbox = mailbox(cfg, os.Stdout)
-	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	gctune.Configure(os.Getenv, os.DirFS("/"))
 	n, err := server.New(cfg, server.NewLog(cfg.Log), false)
 	if err != nil {
 		return err

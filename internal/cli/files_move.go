@@ -12,7 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith.example/internal/server"
+	"kith.example/internal/filestore"
 )
 
 const (
@@ -38,7 +38,7 @@ func (c *FilesMoveCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *FilesMoveCmd) Execute(out io.Writer) error {
-	var plan server.FileMovePlan
+	var plan filestore.FileMovePlan
 	if err := c.call(context.Background(), http.MethodPost, "/admin/files/move/plan", struct{}{}, &plan); err != nil {
 		return err
 	}
@@ -77,10 +77,10 @@ func (c *FilesMoveCmd) moveAll(out io.Writer, nodes []string) (damaged []string,
 }
 
 // move starts a node's move, or joins the running one, and waits until it ends.
-func (c *FilesMoveCmd) move(out io.Writer, node string) (server.FileMoveProgress, error) {
-	req := server.FileMoveRequest{Node: node, Start: true}
+func (c *FilesMoveCmd) move(out io.Writer, node string) (filestore.FileMoveProgress, error) {
+	req := filestore.FileMoveRequest{Node: node, Start: true}
 	for reported := time.Now(); ; time.Sleep(movePollInterval) {
-		var p server.FileMoveProgress
+		var p filestore.FileMoveProgress
 		if err := c.call(context.Background(), http.MethodPost, "/admin/files/move", req, &p); err != nil {
 			return p, err
 		}

@@ -14,6 +14,7 @@ import (
 	"kith.example/gateway/wire"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
+	"kith.example/internal/server/gctune"
 )
 
 // GatewayCmd runs one gateway.
@@ -41,7 +42,7 @@ func (c *GatewayCmd) Run() error {
 }
 
 func (c *GatewayCmd) serve(cfg config.Config) error {
-	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	gctune.Configure(os.Getenv, os.DirFS("/"))
 	g, err := server.NewGateway(cfg, server.NewLog(cfg.Log))
 	if err != nil {
 		return err

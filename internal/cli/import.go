@@ -24,7 +24,6 @@ import (
 	"kith.example/internal/chatexport"
 	"kith.example/internal/config"
 	"kith.example/internal/importer"
-	"kith.example/sdk/go/transport"
 )
 
 // ImportCmd imports chat history from another service.

@@ -12,7 +12,6 @@ import (
 
 	"kith.example/internal/claims"
 	"kith.example/internal/doctor"
-	"kith.example/internal/server"
 )
 
 // PolicyCmd groups the commands about privacy policies.
@@ -43,7 +42,7 @@ func (c *PolicyCheckCmd) Run() error {
 func (c *PolicyCheckCmd) Execute(out io.Writer) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*doctor.Timeout) // The TLS and mail checks run in sequence.
 	defer cancel()
-	var report server.PolicyReport
+	var report doctor.PolicyReport
 	err := c.call(ctx, http.MethodPost, "/admin/policy/check", doctor.Request{Tenant: c.Tenant}, &report)
 	switch {
 	case err != nil:
@@ -58,12 +57,12 @@ func (c *PolicyCheckCmd) Execute(out io.Writer) error {
 	return err
 }
 
-func isBrokenClaim(c server.ClaimResult) bool {
+func isBrokenClaim(c doctor.ClaimResult) bool {
 	return slices.ContainsFunc(c.Problems, func(f doctor.Finding) bool { return f.Status == doctor.Failed })
 }
 
 // formatPolicyReport lists the claims that need the operator's attention, and counts all of them.
-func formatPolicyReport(report server.PolicyReport, colors palette) string {
+func formatPolicyReport(report doctor.PolicyReport, colors palette) string {
 	if len(report.Claims) == 0 {
 		return fmt.Sprintf("The profile %s follows no privacy policy, so it has no claims. See /docs/claims.\n", report.Profile)
 	}

@@ -17,6 +17,7 @@ import (
 	"kith.example/internal/backup"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
+	"kith.example/internal/filestore"
 	"kith.example/internal/server"
 	"kith.example/storage"
 	"kith.example/storage/keyfile"
@@ -230,7 +231,7 @@ func (r *rollForward) collectFiles(ctx context.Context, db *storage.DB, dir, fil
 	}
 	newer := map[string]objects.Object{}
 	err = feature.Objects(registry, db, func(referenced feature.Object) error {
-		o := server.StoredObject(referenced)
+		o := filestore.StoredObject(referenced)
 		if o.Bytes == 0 { // Unfinished uploads restart after a restore.
 			return nil
 		}

@@ -15,6 +15,7 @@ import (
 	"kith.example/actors/cluster"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
+	"kith.example/internal/server/gctune"
 )
 
 // ServeCmd runs one node, or a gateway if the configuration has a gateway's invitation.
@@ -47,7 +48,7 @@ func (c *ServeCmd) Run() error {
 	if cfg.Cluster.IsGateway() {
 		return (&GatewayCmd{JSON: c.JSON}).serve(cfg)
 	}
-	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	gctune.Configure(os.Getenv, os.DirFS("/"))
 	log := server.NewLog(cfg.Log)
 	if cfg.Cluster.Listen == "" && len(cfg.Cluster.Join) == 0 { // Check before a new key is created.
 		if err := c.guard(cfg).check(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"kith.example/internal/backup"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
+	"kith.example/internal/filestore"
 	"kith.example/internal/server"
 	"kith.example/internal/service/files"
 	"kith.example/storage"
@@ -306,5 +307,5 @@ func requireObject(source objects.Store, o feature.Object) error {
 	if source == nil {
 		return errors.New("the objects directory does not exist")
 	}
-	return server.StoredObject(o).Verify(context.Background(), source)
+	return filestore.StoredObject(o).Verify(context.Background(), source)
 }

@@ -1,7 +1,7 @@
 // Package payment is a client for payment providers. Buyers enter their cards on the provider's hosted
 // checkout page, so card data never passes through this package.
 //
-// Stripe is the only provider. Package fake serves the same HTTP API, so tests and `kith dev` run the
+// Stripe is the only provider. Package fakepayment serves the same HTTP API, so tests and `kith dev` run the
 // production client.
 package payment
 

@@ -12,6 +12,7 @@ import (
 	"kith.example/internal/service/aiapi"
 	"kith.example/internal/service/assistants"
 	"kith.example/internal/service/translate"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) assistantService() service {
@@ -19,7 +20,7 @@ func (n *Node) assistantService() service {
 		Open: func() (err error) {
 			n.assistants, err = assistants.New(assistants.Deps{
 				Registry: n.registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Log: n.Log, Metrics: n.Metrics, Pool: n.outbound,
-				Tenants: n.Tenants, Review: func(t *tenancy.Tenant) moderation.Config { return settingsOf(t).Review }, Reviewers: n.reviewersOf,
+				Tenants: n.Tenants, Review: func(t *tenancy.Tenant) moderation.Config { return tenantconf.Of(t).Review }, Reviewers: n.reviewersOf,
 			})
 			return err
 		},
@@ -65,7 +66,7 @@ func (n *Node) translationService() service {
 				Steady:   monotonicNow,
 				Log:      n.Log,
 				Tenants:  n.Tenants,
-				Settings: func(t *tenancy.Tenant) translate.Tenant { return n.configOf(t).TranslationConfig(t.Name) },
+				Settings: func(t *tenancy.Tenant) translate.Tenant { return n.TenantLoader.ConfigOf(t).TranslationConfig(t.Name) },
 				Pool:     n.outbound,
 				Mutant:   n.Config.Mutant,
 			})

@@ -14,6 +14,7 @@ import (
 	"kith.example/actors/trust"
 	"kith.example/internal/llm/moderation"
 	"kith.example/internal/service/review"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) contentReviewService() service {
@@ -22,7 +23,7 @@ func (n *Node) contentReviewService() service {
 		Open: func() error {
 			s = review.New(review.Deps{
 				Registry: n.registry, Tenants: n.Tenants, Pool: n.outbound, Log: n.Log,
-				Settings: func(t *tenancy.Tenant) *moderation.MessageConfig { return &settingsOf(t).ContentReview },
+				Settings: func(t *tenancy.Tenant) *moderation.MessageConfig { return &tenantconf.Of(t).ContentReview },
 			})
 			return nil
 		},

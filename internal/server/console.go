@@ -33,11 +33,11 @@ func (n *Node) openConsole(socket string) adminapi.Console {
 			Mailbox:  n.Config.Mailbox != nil,
 		},
 		Host:          n.Host,
-		Admin:         Operator{n},
+		Admin:         n.Operator,
 		Notices:       n.Notices,
 		Log:           n.recentLog,
 		Webhooks:      n.Webhooks,
-		Backups:       n.backupStatus,
+		Backups:       n.backups.Status,
 		Settings:      n.settings,
 		SignIn:        n.SignIn,
 		Mailbox:       n.Config.Mailbox,
@@ -50,17 +50,10 @@ func (n *Node) openConsole(socket string) adminapi.Console {
 	n.Console.RegisterRPCs()
 	n.monitor.Store(n.Console.Monitor)
 	handlers := n.Console.Handlers()
-	maps.Copy(handlers, Operator{n}.tenantHandlers())
-	maps.Copy(handlers, Operator{n}.auditHandlers())
-	maps.Copy(handlers, Operator{n}.staffHandlers())
-	maps.Copy(handlers, Operator{n}.botHandlers())
-	maps.Copy(handlers, Operator{n}.invitationHandlers())
-	maps.Copy(handlers, Operator{n}.encryptionHandlers())
-	handlers["doctor"] = adminapi.JSONHandler(n.diagnose)
-	handlers["files/move/plan"] = adminapi.JSONHandler(n.planFileMove)
-	handlers["files/move"] = adminapi.JSONHandler(n.moveFilesAt)
-	handlers["policy/check"] = adminapi.JSONHandler(n.checkPolicy)
-	handlers["calls"] = adminapi.JSONHandler(n.relayStatus)
+	maps.Copy(handlers, n.Operator.Handlers())
+	checks := n.newDoctor()
+	handlers["doctor"] = adminapi.JSONHandler(checks.Diagnose)
+	handlers["policy/check"] = adminapi.JSONHandler(checks.CheckPolicy)
 	return adminapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
 
@@ -71,7 +64,15 @@ func (n *Node) Notices() (all []monitor.Notice) {
 			all = append(all, monitor.Notice{What: "Health check “" + check.Name + "” is failing", Why: "Error: " + err.Error() + ".", Page: "log"})
 		}
 	}
-	all = slices.Concat(all, n.intrusionNotices(), n.encryptionNotices(), n.keyReminderNotices(), n.destinationNotices(), n.backupNotices(), n.relayNotices())
+	all = slices.Concat(
+		all,
+		n.intrusionNotices(),
+		n.encryption.Notices(),
+		n.encryption.KeyReminderNotices(),
+		n.backups.DestinationNotices(),
+		n.backups.Notices(),
+		n.relayNotices(),
+	)
 	if n.ReloadFailed.Load() {
 		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "The last reload (SIGHUP) failed to apply " +
 			"them. See the log for details.", Page: "configuration"})
@@ -83,7 +84,7 @@ func (n *Node) Notices() (all []monitor.Notice) {
 		what, why, _ := strings.Cut(warning, ". ")
 		all = append(all, monitor.Notice{What: strings.TrimSuffix(what, "."), Why: why, Page: "cluster"})
 	}
-	return slices.Concat(all, n.fileMoveNotices(), n.personalIDNotices())
+	return slices.Concat(all, n.fileStore.Notices(), n.personalIDNotices())
 }
 
 // urlPath matches a URL's path and query for redaction, because some webhook URLs embed a secret.
@@ -104,7 +105,7 @@ func withListedTenants(c config.Config) config.Config {
 // settings returns each setting's current value, along with any change that requires a restart.
 func (n *Node) settings() (all []console.Setting) {
 	first, latest := withListedTenants(n.Config), withListedTenants(*n.shown.Load())
-	latest.Encryption = n.keyConfig().Encryption
+	latest.Encryption = n.encryption.KeyConfig().Encryption
 	var profiles []string
 	for name, t := range first.Tenants {
 		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)

@@ -28,8 +28,10 @@ import (
 	"kith.example/gateway/socket"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
+	"kith.example/internal/server/gctune"
 	"kith.example/internal/service/metering"
 	"kith.example/internal/tracing"
+	"kith.example/internal/workgroup"
 )
 
 // A Gateway holds client connections on behalf of a cluster. It stores no user data: its tenants and their token
@@ -43,8 +45,8 @@ type Gateway struct {
 	Socket       *socket.Server
 	InternalPort net.Listener
 
-	Draining chan struct{} // closed when shutdown starts
-	Failed   chan error    // receives fatal errors
+	Draining workgroup.Draining // closed when shutdown starts
+	Failed   chan error         // receives fatal errors
 
 	hub        *session.Hub
 	certs      *certs.Source
@@ -173,7 +175,7 @@ func (g *Gateway) Start(ctx context.Context) (err error) {
 	runUntilDraining("HTTP server", func() error { return g.forwarder.Serve(g.Socket.HTTP()) }, g.Draining, g.Failed)
 	g.background.Go(func() { g.metering.Run(g.Draining) })
 	g.background.Go(func() {
-		ctx, cancel := untilClosed(g.Draining)
+		ctx, cancel := g.Draining.Context()
 		defer cancel()
 		g.certs.Run(ctx)
 	})
@@ -198,4 +200,4 @@ func (g *Gateway) Stop(ctx context.Context) (err error) {
 }
 
 // ManageMemory is like Node.ManageMemory.
-func (g *Gateway) ManageMemory() { manageMemory(g.Draining) }
+func (g *Gateway) ManageMemory() { gctune.Run(g.Draining) }

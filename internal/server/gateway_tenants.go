@@ -10,6 +10,7 @@ import (
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
 	"kith.example/gateway/auth"
+	"kith.example/internal/tenantconf"
 )
 
 // exportedTenant is what a node tells its gateways about a tenant: enough to verify tokens and apply limits.
@@ -28,7 +29,7 @@ type exportedTenant struct {
 
 // exportTenant implements cluster.Config.ExportTenant.
 func exportTenant(t *tenancy.Tenant) ([]byte, error) {
-	tokens := tokensOf(t)
+	tokens := tenantconf.TokensOf(t)
 	keys, err := auth.ExportKeys(tokens.Keys)
 	if err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ type gatewayTenant struct {
 	tokens   *auth.Tenant
 }
 
-// gatewayTokensOf is like tokensOf, for a gateway's tenant.
+// gatewayTokensOf is like tenantconf.TokensOf, for a gateway's tenant.
 func gatewayTokensOf(t *tenancy.Tenant) *auth.Tenant {
 	if t == nil {
 		return nil
@@ -70,7 +71,7 @@ func (g *Gateway) updateTenants(exported [][]byte, all []entity.Tenant) {
 			removed = append(removed, t.Number)
 		}
 	}
-	replaceTenants(g.Tenants, changed, removed, gatewayTokensOf)
+	tenantconf.Replace(g.Tenants, changed, removed, gatewayTokensOf)
 }
 
 // importTenant is the inverse of exportTenant. It returns nil if the tenant is unchanged.

@@ -3,14 +3,13 @@ package server
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/gateway/socket"
+	"kith.example/internal/datadir"
 	"kith.example/internal/monitor"
 )
 
@@ -20,11 +19,11 @@ const FilesCheck = "files"
 // readinessChecks returns the checks of /readyz.
 func (n *Node) readinessChecks() []adminapi.Check {
 	return append([]adminapi.Check{
-		{Name: "serving", Ready: func() error { return cmp.Or(n.checkRunning(), checkAccepting(n.Socket)) }},
-		{Name: "cluster", Ready: func() error { return cmp.Or(n.checkRestored(), n.Host.Ready()) }},
+		{Name: "serving", Ready: func() error { return cmp.Or(n.Draining.Err(), checkAccepting(n.Socket)) }},
+		{Name: "cluster", Ready: func() error { return cmp.Or(n.rollback.Ready(), n.Host.Ready()) }},
 		{Name: "disk", Warns: true, Ready: n.checkDisk},
 		{Name: "writes", Ready: n.checkWritesElsewhere},
-		{Name: "store", Warns: true, Ready: n.damage},
+		{Name: "store", Warns: true, Ready: func() error { return datadir.CheckDamage(n.DB) }},
 		{Name: "clock", Warns: true, Ready: func() error {
 			if n.Host.ClockOffset() == 0 {
 				return nil
@@ -37,7 +36,7 @@ func (n *Node) readinessChecks() []adminapi.Check {
 		{Name: FilesCheck, Warns: true, Ready: n.Files.Warning},
 		{Name: "objects", Warns: true, Ready: n.Files.LossWarning},
 		{Name: "uploads", Warns: true, Ready: n.Files.DiskSpaceWarning},
-		{Name: "stored_tenants", Warns: true, Ready: n.checkStoredTenants},
+		{Name: "stored_tenants", Warns: true, Ready: n.TenantLoader.CheckStored},
 		{Name: "codes", Warns: true, Ready: n.SignIn.Warning},
 	}, n.rehearsalChecks()...)
 }
@@ -66,15 +65,6 @@ func (n *Node) checkWritesElsewhere() error {
 		return peer.Name != n.Host.Name() && peer.Running && peer.Ready && !peer.DiskLow
 	}) {
 		return errors.New("the disk is nearly full, so clients should use another node")
-	}
-	return nil
-}
-
-// damage returns an error if the store is known to be damaged.
-func (n *Node) damage() error {
-	if bad := n.DB.Damaged(); len(bad) > 0 {
-		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify for details and recovery steps",
-			strings.Join(bad, ", "))
 	}
 	return nil
 }

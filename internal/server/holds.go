@@ -1,11 +1,7 @@
 package server
 
 import (
-	"io"
-
-	"kith.example/actors/entity"
 	"kith.example/actors/host"
-	"kith.example/actors/pb"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/service/holds"
 )
@@ -14,7 +10,7 @@ func (n *Node) holdService() service {
 	var s *holds.Service
 	return service{
 		Open: func() error {
-			s = holds.New(holds.Deps{Registry: n.registry, Files: n.Files, Export: n.exportForCase, Log: n.Log})
+			s = holds.New(holds.Deps{Registry: n.registry, Files: n.Files, Export: n.Archiver.WriteForCase, Log: n.Log})
 			return nil
 		},
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{"holds": s} },
@@ -25,10 +21,4 @@ func (n *Node) holdService() service {
 		},
 		Stop: infallible(func() { s.Stop() }),
 	}
-}
-
-func (n *Node) exportForCase(to io.Writer, who entity.Caller, scope *pb.HoldScope) error {
-	archive := n.newArchive(who, "", func(*entity.View) error { return nil })
-	archive.Scope = scope
-	return archive.Write(to)
 }

@@ -28,6 +28,7 @@ import (
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
 	"kith.example/internal/monitor"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) certificateService() service {
@@ -53,7 +54,7 @@ func (n *Node) renewCertificates() {
 	if !expected && len(n.Config.TLS.Domains) > 0 && n.Config.TLS.ACMEDirectory == "" {
 		n.Log.Warn("port 443 of each domain must be forwarded to listen.ws for Let's Encrypt validation", "listen.ws", n.Config.Listen.WS)
 	}
-	ctx, cancel := n.untilDraining()
+	ctx, cancel := n.Draining.Context()
 	defer cancel()
 	n.certs.Run(ctx)
 }
@@ -62,7 +63,7 @@ func (n *Node) renewCertificates() {
 func (n *Node) openClients() error {
 	registry := n.registry
 	hub := n.hub
-	n.Verifier = auth.NewVerifier(func(name string) *auth.Tenant { return tokensOf(n.Tenants.Named(name)) }, n.Host.Now)
+	n.Verifier = auth.NewVerifier(func(name string) *auth.Tenant { return tenantconf.TokensOf(n.Tenants.Named(name)) }, n.Host.Now)
 	n.Verifier.Latest = n.Host.MaxNow
 	n.Verifier.OnPersonalID = n.personalIDs
 	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
@@ -198,8 +199,8 @@ func (n *Node) stopClients(ctx context.Context) error {
 func (n *Node) openOperator() error {
 	n.Host.Register(n.briefRegisterer())
 	n.briefRegisterer().MustRegister(n.DB.Collector())
-	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles(), &caseCollector{Node: n})
-	n.Metrics.MustRegister(n.backupMetrics()...)
+	n.Metrics.MustRegister(n.Host.Collector(), n.Purger.Collector(), n.fileStore.Collector(), &caseCollector{Node: n})
+	n.Metrics.MustRegister(n.backups.Metrics()...)
 	socket, err := n.Config.OperatorSocket()
 	if err != nil {
 		return err
@@ -208,7 +209,7 @@ func (n *Node) openOperator() error {
 		Checks:           n.readinessChecks(),
 		Metrics:          n.Metrics,
 		Brief:            n.briefMetrics,
-		Admin:            Operator{n},
+		Admin:            n.Operator,
 		Console:          n.openConsole(socket),
 		Version:          Version,
 		Log:              n.Log,

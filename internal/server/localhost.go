@@ -25,7 +25,8 @@ func (n *Node) reserveLocalhost() error {
 	}
 	syscall.CloseOnExec(fd)
 	err = syscall.Bind(fd, &syscall.SockaddrInet6{Port: int(at.Port()), Addr: netip.IPv6Loopback().As16()})
-	if errors.Is(err, syscall.EADDRINUSE) && slices.ContainsFunc(n.Tenants.All(), func(t *tenancy.Tenant) bool { return n.configOf(t).HasAccounts(t.Name) }) {
+	hasAccounts := func(t *tenancy.Tenant) bool { return n.TenantLoader.ConfigOf(t).HasAccounts(t.Name) }
+	if errors.Is(err, syscall.EADDRINUSE) && slices.ContainsFunc(n.Tenants.All(), hasAccounts) {
 		return errors.Join(fmt.Errorf("another program uses [::1]:%d and would receive browser requests to localhost; stop "+
 			"it or choose another port", at.Port()), syscall.Close(fd))
 	}

@@ -1,6 +1,6 @@
 // Package server assembles and runs a Kith node. It opens the stores, connects the host, the
-// gateway and the services, and starts and stops them in order. It also implements the operator's
-// commands, such as backup, erasure and reload, and assembles a cluster's stateless Gateway.
+// gateway and the services, and starts, reloads and stops them in order. It also assembles a cluster's
+// stateless Gateway.
 package server
 
 import (
@@ -34,15 +34,26 @@ import (
 	"kith.example/gateway/session"
 	"kith.example/gateway/socket"
 	"kith.example/gateway/wire"
+	"kith.example/internal/admin"
+	"kith.example/internal/admin/auditlog"
+	"kith.example/internal/admin/tenantadmin"
+	"kith.example/internal/atrest"
+	"kith.example/internal/backup/rollback"
+	"kith.example/internal/backup/runner"
 	"kith.example/internal/config"
+	"kith.example/internal/datadir"
+	"kith.example/internal/erasure"
+	"kith.example/internal/filestore"
 	"kith.example/internal/intrusion"
 	"kith.example/internal/monitor"
 	"kith.example/internal/outbound"
+	"kith.example/internal/server/gctune"
 	"kith.example/internal/service/assistants"
 	"kith.example/internal/service/botapi"
 	"kith.example/internal/service/calls"
 	"kith.example/internal/service/console"
 	"kith.example/internal/service/diagnostics"
+	"kith.example/internal/service/exports"
 	"kith.example/internal/service/files"
 	"kith.example/internal/service/metering"
 	"kith.example/internal/service/premium"
@@ -52,7 +63,9 @@ import (
 	"kith.example/internal/service/sponsored"
 	"kith.example/internal/service/translate"
 	"kith.example/internal/service/webhooks"
+	"kith.example/internal/tenantconf"
 	"kith.example/internal/tracing"
+	"kith.example/internal/workgroup"
 	"kith.example/storage"
 	"kith.example/web"
 )
@@ -100,9 +113,8 @@ type Node struct {
 
 	// Tenants.
 	Tenants       *tenancy.Registry
-	registryState registryState
-	tenantsMu     sync.Mutex // serializes UpdateStoredTenants; guards policies
-	policies      config.PolicyLoader
+	TenantLoader  *tenantconf.Loader
+	tenantAdmin   *tenantadmin.Admin
 	premium       *premium.Service
 	reconciler    *reconciler.Reconciler
 	outbound      *outbound.Pool
@@ -140,39 +152,33 @@ type Node struct {
 	recentLog      *monitor.Log
 	tracer         *tracing.Tracer
 	BackupDir      string
-	backups        backupState
-	checking       sync.Mutex // held during a file check
-	Erasures       *erasureList
-	purger         *purger
-	holders        holderState
-	rotation       rotationState
+	backups        *runner.Runner
+	Erasures       *erasure.List
+	Purger         *erasure.Purger
+	rollback       *rollback.Reapplier
+	encryption     *atrest.Manager
+	fileStore      *filestore.Store
+	audit          *auditlog.Log
+	Archiver       *exports.Archiver
+	Operator       *admin.Operator
 	personal       sync.Map // numbers of the tenants whose user IDs look like personal data
 
 	// Cluster state.
-	clusterFiles  *cluster.Files
-	fileSync      fileSyncState
-	fileScans     fileScans
-	peerConnected chan struct{}                   // wakes syncWithPeers
-	monitor       atomic.Pointer[monitor.Monitor] // nil until the console opens
-	settingsHash  string
-	rollback      rollbackRPCs
-	tail          func(leaderTailRequest) ([]setTail, error)
+	monitor      atomic.Pointer[monitor.Monitor] // nil until the console opens
+	settingsHash string
 
-	fileMove          fileMove
 	lacksRelayAddress bool // cached, because the check visits every tenant
 
-	Draining   chan struct{}  // closed when shutdown starts
-	Failed     chan error     // receives fatal errors
-	background sync.WaitGroup // goroutines that exit when Draining is closed
+	Draining   workgroup.Draining // closed when shutdown starts
+	Failed     chan error         // receives fatal errors
+	background sync.WaitGroup     // goroutines that exit when Draining is closed
 
 	// Reloads.
 	Reread        func() (config.Config, error) // reads the configuration again; may be set before Start
 	ConfigFlags   config.Flags                  // locates the configuration that invited machines receive; may be set before Start
 	reloadSignals reloadSignals
-	callbacks     callbackRPCs
 	latest        config.Config       // the last configuration read; used only by Reload
-	keyFiles      map[string]string   // the last KeyFileStates; used only by Reload
-	pause         func(time.Duration) // n.sleep, except in tests
+	pause         func(time.Duration) // n.Draining.Sleep, except in tests
 
 	// The result of the last reload, for the console.
 	shown        atomic.Pointer[config.Config]
@@ -190,11 +196,11 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (*Node, error) {
 	log, logged := withRecentLog(log)
 	n := &Node{
 		Config: cfg, Log: log, recentLog: logged, Metrics: prometheus.NewRegistry(), briefMetrics: prometheus.NewRegistry(),
-		Draining: make(chan struct{}), Failed: make(chan error, 8), peerConnected: make(chan struct{}, 1),
+		Draining: make(chan struct{}), Failed: make(chan error, 8),
 		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, Tenants: new(tenancy.Registry),
 	}
 	n.outbound = outbound.NewPool(n.Tenants.Limiter(), "outgoing_requests")
-	n.pause = n.sleep
+	n.pause = n.Draining.Sleep
 	n.reloadSignals.listen()       // Do this early, because an unhandled SIGHUP terminates the process.
 	signal.Ignore(syscall.SIGPIPE) // Keep running if the log's reader exits.
 	n.briefRegisterer().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.MachineCollector())
@@ -251,26 +257,11 @@ func (n *Node) tracingService() service {
 	}
 }
 
-func (n *Node) openErasures() error {
-	n.purger = newPurger(n.Config, n.DB, n.purgeIndexAndLog, n.Log)
-	n.Erasures = &erasureList{
-		webhooks: n.tenantsServer(),
-		data:     n.Config.DataDir,
-		backups:  n.BackupDir,
-		bucket:   n.backups.Bucket,
-		db:       n.DB,
-		purger:   n.purger,
-		log:      n.Log,
-	}
-	n.Erasures.toOthers = cluster.Broadcast(n.Host, "erased", n.Erasures.addFromPeer)
-	return nil
-}
-
 // openHost starts the entity host with its timers paused.
 func (n *Node) openHost(clockRight bool) error {
 	registry := n.registry
 	hub := n.hub
-	tenants, settings, err := n.configuredPolicies()
+	tenants, settings, err := n.TenantLoader.ConfiguredPolicies()
 	if err != nil {
 		return err
 	}
@@ -280,7 +271,7 @@ func (n *Node) openHost(clockRight bool) error {
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed, Mutant: n.Config.Mutant,
 		MaxUnreleasedBytes: config.UnreleasedBytes(memoryBytes()),
 		MaxLoadedBytes:     config.LoadedBytes(memoryBytes()), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
-		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.loadStoredTenants, CommitDelay: commitDelay,
+		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.TenantLoader.LoadStored, CommitDelay: commitDelay,
 		Headroom: n.headroom,
 	})
 }
@@ -315,20 +306,23 @@ func (n *Node) stopHost(ctx context.Context) error {
 }
 
 // resume runs the overdue timers and their file deletions, and then allows the node to lead. It follows
-// reapplyErasures and precedes every service's Start, so that no erased or expired data is delivered.
+// rollbackService and precedes every service's Start, so that no erased or expired data is delivered.
 func (n *Node) resume() error {
-	n.dropUnfinishedAtStart()
+	n.backups.DropUnfinishedAtStart()
 	n.Files.Serve(n.Host, n.scannerLink)
-	n.clusterFiles.Serve(n.Files)
+	n.fileStore.Peers.Serve(n.Files)
 	if h := n.Host.Leading(); h != nil {
 		h.BeginTimers()
 		n.catchUp(context.Background(), h, h.Now())
 	}
-	return cmp.Or(n.Host.Begin(), n.shareLinkKey())
+	return cmp.Or(n.Host.Begin(), n.fileStore.ShareLinkKey())
 }
 
 // catchUpFor limits the wait for overdue timers to a third of systemd's default start timeout.
 const catchUpFor = 30 * time.Second
+
+// catchUpPoll is how often catchUp looks for pending work.
+const catchUpPoll = 10 * time.Millisecond
 
 // catchUp runs the timers that became due while the server was down, and their tells. Otherwise the
 // clients that reconnect first would get expired messages, their copies and their files.
@@ -342,28 +336,13 @@ func (n *Node) catchUp(ctx context.Context, h *host.Host, at time.Time) {
 			n.Log.Warn("serving before all overdue timers have run; expired messages may be temporarily readable")
 			return
 		}
-		time.Sleep(settleEvery)
+		time.Sleep(catchUpPoll)
 	}
 }
 
 func (n *Node) fatal(err error) {
 	n.Log.Error("storage failure; exiting", "error", err)
 	os.Exit(storage.ExitFault)
-}
-
-// untilDraining returns a context that is canceled when shutdown starts.
-func (n *Node) untilDraining() (context.Context, context.CancelFunc) { return untilClosed(n.Draining) }
-
-func untilClosed(done <-chan struct{}) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() { // Runs until ctx is done.
-		select {
-		case <-done:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	return ctx, cancel
 }
 
 // WebSocketURL returns the URL of the WebSocket endpoint.
@@ -376,23 +355,23 @@ func (n *Node) HTTPURL() string { return n.Config.URLOf("http", n.Socket.Addr(so
 
 // PublicURL returns the base of all links for a tenant. See config.Config.PublicURLOf.
 func (n *Node) PublicURL(tenant string) string {
-	if t := n.Tenants.Named(tenant); tenant != "" && t != nil && settingsOf(t).SignIn.URL != "" {
-		return settingsOf(t).SignIn.URL
+	if t := n.Tenants.Named(tenant); tenant != "" && t != nil && tenantconf.Of(t).SignIn.URL != "" {
+		return tenantconf.Of(t).SignIn.URL
 	}
 	cfg := n.Config
 	cfg.Listen.HTTP = n.Socket.Addr(socket.HTTP).String() // The configured port may be 0.
 	return cfg.PublicURLOf("")
 }
 
-// checkRunning returns an error once shutdown has started.
-func (n *Node) checkRunning() error {
-	select {
-	case <-n.Draining:
-		return errors.New("the server is stopping")
-	default:
-		return nil
-	}
-}
-
 // LocalPresence returns the users who are connected to this node.
 func (n *Node) LocalPresence() []entity.PresenceChange { return n.hub.LocalPresence() }
+
+// memoryBytes returns the memory available to the process, or 0 if unknown.
+var memoryBytes = sync.OnceValue(func() int64 { return config.MemoryOf(os.DirFS("/")) })
+
+// ManageMemory adjusts GOGC to the load, and returns unused memory to the OS whenever the node becomes idle. It
+// blocks until shutdown starts.
+func (n *Node) ManageMemory() { gctune.Run(n.Draining) }
+
+// StoreID identifies the store. Its backups, its restored copies and all nodes of a cluster have the same ID.
+func (n *Node) StoreID() string { return datadir.StoreID(n.DB) }

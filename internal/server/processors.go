@@ -9,6 +9,7 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/legal/processors"
+	"kith.example/internal/tenantconf"
 )
 
 // processorRegister returns a tenant's current register of data processors.
@@ -17,9 +18,9 @@ func (n *Node) processorRegister(tenant entity.Tenant) processors.Register {
 	if t == nil {
 		return processors.Register{}
 	}
-	r := processors.Register{Tenant: t.Name, RunBy: settingsOf(t).RunBy, Region: n.Config.Region, Parties: n.configOf(t).Parties(t.Name)}
+	r := processors.Register{Tenant: t.Name, RunBy: tenantconf.Of(t).RunBy, Region: n.Config.Region, Parties: n.TenantLoader.ConfigOf(t).Parties(t.Name)}
 	if n.isPrivate(tenant) {
-		r.Key = base64.RawURLEncoding.EncodeToString(deriveKey(settingsOf(t).key.Seed(), "processors page "+t.Name))
+		r.Key = base64.RawURLEncoding.EncodeToString(tenantconf.DeriveKey(tenantconf.Of(t).SigningKey.Seed(), "processors page "+t.Name))
 	}
 	return r
 }

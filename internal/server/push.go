@@ -11,6 +11,7 @@ import (
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/service/mailbox"
 	"kith.example/internal/service/push"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) pushService() service {
@@ -67,7 +68,7 @@ func (n *Node) mountMailbox(h *httpapi.Server) error {
 }
 
 func (n *Node) pushSettings(t *tenancy.Tenant) push.Config {
-	c := settingsOf(t).Push
+	c := tenantconf.Of(t).Push
 	if domains := n.Config.TLS.Domains; c.Contact == "" && len(domains) > 0 {
 		c.Contact = "https://" + domains[0]
 	}

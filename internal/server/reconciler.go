@@ -38,5 +38,5 @@ func (n *Node) reconcilerService() service {
 }
 
 func (n *Node) premiumAccount(t *tenancy.Tenant) payment.Account {
-	return n.configOf(t).PremiumAccount(t.Name)
+	return n.TenantLoader.ConfigOf(t).PremiumAccount(t.Name)
 }

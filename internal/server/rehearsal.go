@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"errors"
 
 	"kith.example/actors/entity"
@@ -9,25 +8,22 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/datadir"
+	"kith.example/internal/erasure"
+	"kith.example/internal/filestore"
 	"kith.example/internal/service/files"
-	"kith.example/storage/objects"
 )
 
 // A restored copy has the production server's timers, push tokens and object names. Without isolation, it
 // would send stale notifications to real users and delete files that are still in use. A rehearsal's data
 // directory therefore contains a marker file, which makes it safe to run with the production
-// configuration. Package config drops the production paths, and this file disables external side effects.
-
-// borrowsFiles reports whether this is a rehearsal that may share file storage with the production server.
-func (n *Node) borrowsFiles() bool {
-	return n.Config.Rehearsal && (n.Config.Files.Dir != "" || n.Config.Files.S3.Set())
-}
+// configuration. Package config drops the production paths, and this file and package filestore disable
+// external side effects.
 
 // isolateRehearsal disables every journal consumer that could have effects outside the data directory.
 func (n *Node) isolateRehearsal(all map[string]host.Consumer) {
 	n.Log.Warn(datadir.RehearsalNote)
 	for name := range all {
-		if name != files.UploadsConsumer && (name != files.DeletionsConsumer || n.borrowsFiles()) {
+		if name != files.UploadsConsumer && (name != files.DeletionsConsumer || filestore.IsBorrowed(n.Config)) {
 			all[name] = discardConsumer{}
 		}
 	}
@@ -35,7 +31,7 @@ func (n *Node) isolateRehearsal(all map[string]host.Consumer) {
 
 // tenantsServer returns the backend that checks messages. A rehearsal uses a stub, because scheduled
 // messages would otherwise call the production webhook on their own.
-func (n *Node) tenantsServer() tenantBackend {
+func (n *Node) tenantsServer() erasure.Backend {
 	if n.Config.Rehearsal {
 		return discardConsumer{}
 	}
@@ -76,17 +72,3 @@ func (discardConsumer) Answer(q *entity.PendingAsk, done func()) {
 	}
 	go done()
 }
-
-// readOnlyStore is an object store that is never modified.
-type readOnlyStore struct{ objects.Store }
-
-var errBorrowed = errors.New("a rehearsal does not change the files in files.dir or S3")
-
-// Put implements objects.Store.
-func (readOnlyStore) Put(context.Context, string, string) error { return errBorrowed }
-
-// Delete implements objects.Store.
-func (readOnlyStore) Delete(context.Context, string) error { return errBorrowed }
-
-// DeleteTenants implements objects.Store. It leaves the objects to the production server.
-func (readOnlyStore) DeleteTenants(context.Context, func(string) bool) error { return nil }

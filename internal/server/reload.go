@@ -1,7 +1,6 @@
 package server
 
 import (
-	"errors"
 	"maps"
 	"os"
 	"os/signal"
@@ -9,10 +8,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
-	"kith.example/actors/tenancy"
-	"kith.example/gateway/auth"
 	"kith.example/internal/config"
 )
 
@@ -41,14 +37,6 @@ func hasTerminal() bool {
 	return true
 }
 
-// sleep waits for d, or until shutdown starts.
-func (n *Node) sleep(d time.Duration) {
-	select {
-	case <-n.Draining:
-	case <-time.After(d):
-	}
-}
-
 // handleReloads handles SIGHUP until the node is stopped.
 func (n *Node) handleReloads() {
 	defer signal.Stop(n.reloadSignals.signals)
@@ -75,7 +63,7 @@ func (n *Node) Reload() {
 	n.ReloadFailed.Store(false)
 	cfg, err := n.Reread()
 	if err == nil {
-		err = n.checkTenantConflicts(cfg)
+		err = n.TenantLoader.CheckConflicts(cfg)
 	}
 	if err != nil {
 		// Still reread the files from the last valid configuration, so that key revocation works even when
@@ -122,120 +110,6 @@ func (n *Node) keepTenants(cfg config.Config) config.Config {
 		cfg.Tenants[name] = was
 	}
 	return cfg
-}
-
-const (
-	// keySettleTime is how long key files must be unchanged before they are read, because a partly written
-	// secret would look valid. Saving or copying a file takes only milliseconds.
-	keySettleTime = time.Second
-	// maxKeySettleWaits limits how many times a reload waits for keySettleTime.
-	maxKeySettleWaits = 10
-)
-
-var errBeingWritten = errors.New("the key files keep changing; send SIGHUP again when they are complete")
-
-// awaitKeys waits for the key files to stop changing, and returns the tenants whose files never did. It
-// returns immediately if no file has changed since the last call.
-func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
-	for range maxKeySettleWaits {
-		now := cfg.KeyFileStates()
-		changing = map[string]bool{}
-		for tenant, state := range now {
-			if state != n.keyFiles[tenant] {
-				changing[tenant] = true
-			}
-		}
-		n.keyFiles = now
-		if len(changing) == 0 {
-			break
-		}
-		n.pause(keySettleTime)
-	}
-	return changing
-}
-
-// reloadTenants applies the configured tenants' keys, webhooks and sign-in settings in one atomic step.
-func (n *Node) reloadTenants(cfg config.Config) {
-	changing := n.awaitKeys(cfg)
-	before := n.Tenants.Configured()
-	all := n.copyConfigured()
-	secrets := auth.SecretOwners{}
-	geoIPs := geoIPCache{}
-	for _, t := range all {
-		_ = secrets.Claim(t.Name, tokensOf(t).Keys) // The current keys have already been checked.
-	}
-	for _, t := range all {
-		err := errBeingWritten
-		if !changing[t.Name] {
-			err = n.readKeys(t, cfg, secrets)
-		}
-		if err != nil {
-			n.notReloaded("failed to reload tenant keys", "tenant", t.Name, "error", err)
-		}
-		n.reloadSettings(t, cfg.Tenants[t.Name], geoIPs)
-	}
-	revoked := n.publishTenants(all, nil)
-	same := 0
-	for i, t := range all {
-		was := settingsOf(before[i])
-		is := settingsOf(t)
-		gone := revoked[t.Number]
-		if added := len(is.tokens.Keys) - len(was.tokens.Keys) + gone; added+gone > 0 {
-			n.Log.Info("tenant keys changed; closing connections that used removed keys", "tenant", t.Name,
-				"keys", len(is.tokens.Keys), "new", added, "gone", gone)
-		} else if is.tokens != was.tokens {
-			same++
-		}
-		switch {
-		case is.Webhook == was.Webhook:
-		case is.Webhook.Set():
-			n.Log.Info("webhook changed", "tenant", t.Name)
-		default:
-			n.Log.Warn("webhook removed; events are no longer sent", "tenant", t.Name)
-		}
-	}
-	if same > 0 {
-		n.Log.Info("tenant keys unchanged", "tenants", same)
-	}
-}
-
-// reloadSettings copies the webhook and sign-in settings to an unpublished tenant. It skips a webhook whose
-// check setting changed, because that setting is part of the policy and requires a restart.
-func (n *Node) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoIPCache) {
-	s := settingsOf(t)
-	next := *s.Tenant
-	if read.Webhook.Check == s.Webhook.Check {
-		next.Webhook = read.Webhook
-		next.Processors = read.Processors
-	}
-	geoIP, err := geoIPs.read(read.SignIn)
-	if err == nil {
-		next.SignIn = read.SignIn
-	} else {
-		n.notReloaded("failed to reload sign-in settings", "tenant", t.Name, "error", err)
-		if s.signIn != nil {
-			geoIP = s.signIn.GeoIP
-		}
-	}
-	if err := n.checkReloadedRegion(t, next); err != nil {
-		n.notReloaded("failed to reload data processors", "tenant", t.Name, "error", err)
-	} else if !reflect.DeepEqual(&next, s.Tenant) { // A copy takes several KiB per tenant.
-		s.Tenant = &next
-	}
-	n.setSignIn(t, geoIP)
-}
-
-// checkReloadedRegion checks a tenant's next settings against the region that the server started with.
-// Transfers cannot change, because the privacy text and the consents depend on them.
-func (n *Node) checkReloadedRegion(t *tenancy.Tenant, next config.Tenant) error {
-	cfg := n.Config.WithTenant(t.Name, next)
-	if err := cfg.CheckRegion(t.Name); err != nil {
-		return err
-	}
-	if !slices.Equal(cfg.Transfers(t.Name), t.Policy.Transfers) {
-		return errors.New("changing a processor outside the server's region requires a restart")
-	}
-	return nil
 }
 
 func (n *Node) reloadLog(cfg config.Config) {

@@ -8,24 +8,9 @@ import (
 	"time"
 
 	"kith.example/actors/host"
-	"kith.example/gateway/adminapi"
 	"kith.example/internal/datadir"
 	"kith.example/storage"
 )
-
-// Search implements adminapi.Admin.
-func (o Operator) Search(rebuild bool) (adminapi.SearchIndex, error) {
-	if o.Index == nil {
-		return adminapi.SearchIndex{}, errSearchIndexDisabled
-	}
-	if rebuild {
-		if err := o.Host.RebuildIndex(); err != nil {
-			return adminapi.SearchIndex{}, err
-		}
-	}
-	status, _ := o.Host.IndexStatus()
-	return adminapi.SearchIndex{Built: status.Built, BehindMs: status.Behind.Milliseconds(), Bytes: o.Index.Bytes()}, nil
-}
 
 // indexFiles limits the search index's open files. 100 files hold several gigabytes.
 const indexFiles = 100
@@ -86,4 +71,9 @@ func (n *Node) closeIndex(context.Context) error {
 		return nil
 	}
 	return n.Index.Close()
+}
+
+// purgeIndexAndLog purges the search index and the Raft log.
+func (n *Node) purgeIndexAndLog(ctx context.Context, regular bool) error {
+	return errors.Join(n.purgeIndex(ctx), n.Host.PurgeLog(ctx, regular))
 }

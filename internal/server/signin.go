@@ -7,6 +7,7 @@ import (
 	"kith.example/actors/host"
 	"kith.example/actors/tenancy"
 	"kith.example/internal/service/signin"
+	"kith.example/internal/tenantconf"
 )
 
 // openSignIn creates the sign-in service.
@@ -14,7 +15,7 @@ func (n *Node) openSignIn() error {
 	n.SignIn = signin.New(signin.Deps{
 		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Monotonic: monotonicNow, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox,
 		Log: n.Log, Metrics: n.Metrics, Intrusions: n.Intrusions, Mutant: n.Config.Mutant,
-		Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) *signin.Tenant { return settingsOf(t).signIn }, Page: n.SignInURL, Pool: n.outbound,
+		Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) *signin.Tenant { return tenantconf.Of(t).SignInTenant }, Page: n.SignInURL, Pool: n.outbound,
 	})
 	return nil
 }

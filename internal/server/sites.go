@@ -12,6 +12,7 @@ import (
 	"kith.example/actors/user"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/service/publicpages"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) mountPublicPages(h *httpapi.Server) error {
@@ -24,7 +25,7 @@ func (n *Node) mountPublicPages(h *httpapi.Server) error {
 
 // restrictsSignUp reports whether a tenant has built-in accounts that not everyone can create.
 func restrictsSignUp(t *tenancy.Tenant) bool {
-	signIn := settingsOf(t).signIn
+	signIn := tenantconf.Of(t).SignInTenant
 	return signIn != nil && !signIn.TokensOnly && user.SignUpOf(t.Policy) != user.SignUpOpen
 }
 
@@ -57,4 +58,13 @@ func (n *Node) clientURL(number entity.Tenant) string {
 		return strings.TrimRight(n.PublicURL(t.Name), "/") + "/"
 	}
 	return ""
+}
+
+// routeURL returns the URL of a screen of the web client, such as "invite/TOKEN".
+func (n *Node) routeURL(t *tenancy.Tenant, route string) string {
+	query := ""
+	if t.Host == "" && (!t.CanBeDefault() || len(n.Config.ChatTenants()) > 1) { // The host name does not identify the tenant.
+		query = "?tenant=" + t.Name
+	}
+	return n.PublicURL(t.Name) + "/" + query + "#/" + route
 }

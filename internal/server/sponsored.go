@@ -7,6 +7,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/service/sponsored"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) sponsoredService() service {
@@ -27,8 +28,8 @@ func (n *Node) sponsoredService() service {
 // locate looks up an address in a tenant's sign_in.network_maps.
 func (n *Node) locate(tenant entity.Tenant, address netip.Addr) (country, city string) {
 	t := n.Tenants.Get(tenant)
-	if t == nil || settingsOf(t).signIn == nil {
+	if t == nil || tenantconf.Of(t).SignInTenant == nil {
 		return "", ""
 	}
-	return settingsOf(t).signIn.GeoIP.Locate(address)
+	return tenantconf.Of(t).SignInTenant.GeoIP.Locate(address)
 }

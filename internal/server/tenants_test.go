@@ -26,14 +26,15 @@ import (
 	"kith.example/gateway/ratelimit"
 	"kith.example/internal/config"
 	"kith.example/internal/outbound"
+	"kith.example/internal/tenantconf"
 )
 
 const mainTenant = "[tenants.main]\nprofile = \"bench\"\n"
 
 // newStoredTenant returns a tenant that uses Kith's built-in accounts.
-func newStoredTenant(name string, index int) StoredTenant {
+func newStoredTenant(name string, index int) tenantconf.StoredTenant {
 	pol, _ := policy.Profile("bench")
-	return StoredTenant{
+	return tenantconf.StoredTenant{
 		Name: name, Number: entity.Tenant(1<<24 + index), Settings: config.Tenant{Profile: "bench", Policy: pol, Accounts: "kith"},
 		SigningKey: ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%032d", index)),
 	}
@@ -88,9 +89,9 @@ func TestTenants_SuspensionAndRemovalApplyAtOnce(t *testing.T) {
 	acme := newStoredTenant("acme", 1)
 	token := tokenFor(t, acme.SigningKey, "acme", "ann")
 	wantPost(t, n, token, "Dialogs.List", "{}", 401, "token_tenant_unknown")
-	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
-	neighbor := connect(t, n, tokenFor(t, settingsOf(n.Tenants.Named("main")).key, "", "ann"))
-	keys, err := Operator{n}.Keys("root", adminapi.KeysRequest{Tenant: "acme", Create: "backend", Scopes: []string{"sign_in"}})
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{acme}, nil))
+	neighbor := connect(t, n, tokenFor(t, tenantconf.Of(n.Tenants.Named("main")).SigningKey, "", "ann"))
+	keys, err := n.Operator.Keys("root", adminapi.KeysRequest{Tenant: "acme", Create: "backend", Scopes: []string{"sign_in"}})
 	must(t, err)
 	wantAll := func(status int, reason string) {
 		t.Helper()
@@ -102,24 +103,24 @@ func TestTenants_SuspensionAndRemovalApplyAtOnce(t *testing.T) {
 
 	socket := connect(t, n, token)
 	acme.Suspended = true
-	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{acme}, nil))
 	if listDialogs(t, socket) == nil {
 		t.Error("a suspended tenant's socket still works")
 	}
 	wantAll(403, "tenant_suspended")
 	wantPost(t, n, keys.Key, "Dialogs.List", "{}", 403, "tenant_suspended") // Does not pass through the sign-in service.
 	acme.Suspended = false
-	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{acme}, nil))
 	wantAll(200, "")
 
 	connect(t, n, token)
 	successor := newStoredTenant("acme", 2)
-	for _, taken := range []StoredTenant{successor, newStoredTenant("main", 3)} {
-		if err := n.UpdateStoredTenants([]StoredTenant{taken}, nil); err == nil || n.Tenants.Get(taken.Number) != nil {
+	for _, taken := range []tenantconf.StoredTenant{successor, newStoredTenant("main", 3)} {
+		if err := n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{taken}, nil); err == nil || n.Tenants.Get(taken.Number) != nil {
 			t.Errorf("a second tenant named %s was added: %v", taken.Name, err)
 		}
 	}
-	must(t, n.UpdateStoredTenants([]StoredTenant{successor}, []entity.Tenant{acme.Number}))
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{successor}, []entity.Tenant{acme.Number}))
 	wantPost(t, n, token, "Dialogs.List", "{}", 401, "")
 	wantPost(t, n, keys.Key, "Users.Token", "{}", 401, "server_key_invalid")
 	wantPost(t, n, tokenFor(t, successor.SigningKey, "acme", "ann"), "Dialogs.List", "{}", 200, "")
@@ -134,7 +135,7 @@ func TestTenants_SuspensionAndRemovalApplyAtOnce(t *testing.T) {
 func TestTenants_ChangedSettingsApplyAtOnce(t *testing.T) {
 	n, _, _ := reloadableNode(t, mainTenant+"accounts = \"kith\"\n")
 	acme := newStoredTenant("acme", 1)
-	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{acme}, nil))
 	token := tokenFor(t, acme.SigningKey, "acme", "ann")
 	socket := connect(t, n, token)
 	wantPost(t, n, "", "SignIn.Methods", `{"tenant": "acme"}`, 200, "localhost")
@@ -154,7 +155,7 @@ func TestTenants_ChangedSettingsApplyAtOnce(t *testing.T) {
 	}
 	acme.Settings.SignIn.URL = "https://acme.example"
 	entity.MessageTTL.Set(&acme.Settings.Policy, 77*24*time.Hour)
-	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{acme}, nil))
 	wantPost(t, n, "", "SignIn.Methods", `{"tenant": "acme"}`, 200, "acme.example")
 	wantPost(t, n, token, "Processors.List", "{}", 200, `"webhook"`)
 	wantPost(t, n, token, "Terms.Get", "{}", 200, "77 days")
@@ -174,7 +175,7 @@ func TestTenants_ChangedSettingsApplyAtOnce(t *testing.T) {
 
 	ratelimit.RequestsPerMinute.Set(&acme.Settings.Policy, 1)
 	ratelimit.RequestBurst.Set(&acme.Settings.Policy, 1)
-	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
+	must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{acme}, nil))
 	must(t, listDialogs(t, socket))
 	if second, third := listDialogs(t, socket), listDialogs(t, socket); second == nil && third == nil {
 		t.Error("the new rate limit does not apply to an open socket")
@@ -248,22 +249,22 @@ func TestTenants_IdleCost(t *testing.T) {
 		if noise := count / 4; heap > maxIdleTenantBytes || goroutines > noise || descriptors > noise || series > maxSeries {
 			t.Error("idle tenants cost too much")
 		}
-		wantPost(t, n, tokenFor(t, settingsOf(n.Tenants.Named("t99")).key, "t99", "ann"), "Dialogs.List", "{}", 200, "")
+		wantPost(t, n, tokenFor(t, tenantconf.Of(n.Tenants.Named("t99")).SigningKey, "t99", "ann"), "Dialogs.List", "{}", 200, "")
 	}
 	runIsolated(t, "stored", func(t *testing.T) {
 		n, _, _ := reloadableNode(t, mainTenant)
 		base = usageOf(t, n)
-		all := make([]StoredTenant, count)
+		all := make([]tenantconf.StoredTenant, count)
 		for i := range all {
 			all[i] = newStoredTenant(fmt.Sprint("t", i), i)
 			// This gives each tenant a different privacy notice.
 			entity.MessageTTL.Set(&all[i].Settings.Policy, time.Duration(1+i)*24*time.Hour)
 		}
-		must(t, n.UpdateStoredTenants(all, nil))
+		must(t, n.TenantLoader.UpdateStored(all, nil))
 		check(t, n, 50)
 		before := n.Tenants.Named("t99")
 		began := time.Now()
-		must(t, n.UpdateStoredTenants([]StoredTenant{newStoredTenant("last", count)}, nil))
+		must(t, n.TenantLoader.UpdateStored([]tenantconf.StoredTenant{newStoredTenant("last", count)}, nil))
 		t.Logf("adding one more took %v", time.Since(began))
 		if n.Tenants.Named("t99") != before {
 			t.Error("adding a tenant rebuilt another")

@@ -11,7 +11,6 @@ import (
 
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
-	"kith.example/internal/datadir"
 	"kith.example/storage/keyring"
 )
 
@@ -56,16 +55,3 @@ func AwaitKeyring(ctx context.Context, cfg *config.Config, log *slog.Logger) err
 }
 
 func isLocked(err error) bool { return errors.As(err, new(*keyring.LockedError)) }
-
-// sealSecrets encrypts any plain secrets beside an encrypted store, or warns that the store is not encrypted.
-func (n *Node) sealSecrets() error {
-	if n.Config.Keyring != nil {
-		if err := datadir.SealPlainSecrets(n.Config.DataDir, n.Config.Keyring); err != nil { // A full disk must not prevent startup.
-			n.Log.Warn("failed to encrypt a key file; retrying at the next start", "error", err)
-		}
-	} else if n.Config.Encryption.Enabled {
-		n.Log.Warn("the store is not encrypted; convert it with kith restore --encrypt, or replace a cluster's nodes one by one. " +
-			"To keep it unencrypted, set encryption.enabled = false")
-	}
-	return nil
-}

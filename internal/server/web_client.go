@@ -7,6 +7,7 @@ import (
 	"kith.example/actors/conversation"
 	"kith.example/actors/policy"
 	"kith.example/gateway/httpapi"
+	"kith.example/internal/tenantconf"
 	"kith.example/web"
 )
 
@@ -50,7 +51,7 @@ func (n *Node) serveFeatures(x *httpapi.Exchange) *httpapi.Problem {
 	if t == nil {
 		return httpapi.ProblemOf(httpapi.ErrPathNotFound)
 	}
-	settings := settingsOf(t)
+	settings := tenantconf.Of(t)
 	features := map[string]any{
 		"phone_numbers": n.Config.HasPhoneNumbers(*settings.Tenant), "user_imports": conversation.AllowsUserImports(&settings.Policy),
 		"restricted_sign_up": restrictsSignUp(t),

@@ -1,21 +1,25 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
+	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/tenancy"
 	"kith.example/internal/outbound"
 	"kith.example/internal/service/webhooks"
+	"kith.example/internal/tenantconf"
 )
 
 func (n *Node) webhookService() service {
 	return service{
 		Open: func() (err error) {
 			n.Webhooks, err = webhooks.New(webhooks.Config{
-				Registry: n.registry, Tenants: n.Tenants, Webhook: func(t *tenancy.Tenant) outbound.Webhook { return settingsOf(t).Webhook },
+				Registry: n.registry, Tenants: n.Tenants, Webhook: func(t *tenancy.Tenant) outbound.Webhook { return tenantconf.Of(t).Webhook },
 				Version: Version, Log: n.Log, Metrics: n.Metrics, SignedAt: n.estimatedTime,
-				Callbacks: func(t *tenancy.Tenant) map[string]outbound.Callback { return settingsOf(t).Callbacks }, App: n.callbackApp,
+				Callbacks: func(t *tenancy.Tenant) map[string]outbound.Callback { return tenantconf.Of(t).Callbacks }, App: n.callbackApp,
 				Online: n.Host.OnlineUsers,
 			})
 			return err
@@ -37,4 +41,20 @@ func (n *Node) webhookService() service {
 			return nil
 		},
 	}
+}
+
+// callbackApp returns a tenant's app key and the prefix of its file URLs. The public URL can depend on the
+// listener's port, so it waits for the listener until ctx ends.
+func (n *Node) callbackApp(ctx context.Context, number entity.Tenant) (appKey, filesURL string) {
+	select {
+	case <-n.Socket.Started():
+	case <-ctx.Done():
+		return "", ""
+	}
+	t := n.Tenants.Get(number)
+	if t == nil {
+		return "", ""
+	}
+	org, app := cmp.Or(t.Org, t.Name), cmp.Or(t.App, t.Name)
+	return org + "#" + app, strings.TrimRight(n.PublicURL(t.Name), "/") + "/" + org + "/" + app + "/chatfiles/"
 }

@@ -15,6 +15,7 @@ import (
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
+	"kith.example/internal/server/gctune"
 	"kith.example/loadtest"
 	"kith.example/loadtest/echo"
 	"kith.example/loadtest/exit"
@@ -466,7 +467,7 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 	plan.Dir = f.Dir
 	plan.InMemory = f.InMemory
 	plan.CacheBytes = cache
-	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	gctune.Configure(os.Getenv, os.DirFS("/"))
 	plan.Profile = f.Profile
 	if !f.InMemory {
 		f.store = cmp.Or(f.Dir, os.TempDir())

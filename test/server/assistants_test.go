@@ -15,7 +15,6 @@ import (
 
 	"kith.example/actors/policy"
 	"kith.example/internal/demo/fakemodel"
-	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 )
 
@@ -255,7 +254,7 @@ func TestAssistants_TruncateEndlessAnswer(t *testing.T) {
 		t.Errorf("label = %+v with %d of %d bytes, want TOO_LARGE with the first 4,096 of 128 KB", answer.Label, len(answer.Text), len(whole))
 	}
 	var file bytes.Buffer
-	operator := server.Operator{Node: a.Node}
+	operator := a.Operator
 	ann, err := operator.Person("demo", "ann")
 	must(t, errors.Join(err, operator.Export(&file, ann, "en")))
 	if copied := unzip(t, file.Bytes()); len(copied) < 2*len(whole) { // The export has the answer as HTML and as JSON.

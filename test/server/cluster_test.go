@@ -12,7 +12,7 @@ import (
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
 	"kith.example/gateway/session"
-	"kith.example/internal/server"
+	"kith.example/internal/erasure"
 	"kith.example/internal/server/servertest"
 )
 
@@ -189,7 +189,7 @@ func TestCluster_ErasureLeavesNoResidue(t *testing.T) {
 	a.AwaitSettled()
 	for _, s := range []*testServer{a, b, c} {
 		must(t, s.Host.CatchUp())
-		servertest.Eventually(t, s.Config.Cluster.Name+" has purged", s.AgePurge(server.PurgeAfter))
+		servertest.Eventually(t, s.Config.Cluster.Name+" has purged", s.AgePurge(erasure.PurgeAfter))
 	}
 	for _, s := range []*testServer{a, b, c} {
 		s.Close(t)

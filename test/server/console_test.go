@@ -23,7 +23,6 @@ import (
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/outbound"
-	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 	"kith.example/internal/service/console"
 )
@@ -171,7 +170,7 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	if !slices.Equal(got, want) || !strings.HasPrefix(list.Entries[0].Actor, "operator ") {
 		t.Errorf("recorded: %v, want %q", list, want)
 	}
-	_, err := (server.Operator{Node: s.Node}).Erase("demo", "bob")
+	_, err := s.Operator.Erase("demo", "bob")
 	must(t, err)
 	if left := p.request("/admin/audit", "{}") + p.request("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)

@@ -17,7 +17,7 @@ import (
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
 	"kith.example/internal/datadir/datadirtest"
-	"kith.example/internal/server"
+	"kith.example/internal/erasure"
 	"kith.example/internal/server/servertest"
 	"kith.example/storage"
 )
@@ -108,7 +108,7 @@ func TestErasure_LeavesNoResidue(t *testing.T) {
 			s.Close(t)
 			s = startServer(t, s.Dir)
 		}
-		s.purgeAndClose(t, server.PurgeAfter)
+		s.purgeAndClose(t, erasure.PurgeAfter)
 		must(t, (&cli.VerifyCmd{Dir: s.Dir, Most: 10}).Execute(io.Discard, io.Discard))
 		if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
 			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
@@ -167,7 +167,7 @@ func TestErasure_SurvivesRestore(t *testing.T) {
 	if got := again.History(t, id); got[2] != "" || got[3] != "hello ann" {
 		t.Errorf("after the restore the conversation has %v", got)
 	}
-	again.purgeAndClose(t, server.PurgeAfter)
+	again.purgeAndClose(t, erasure.PurgeAfter)
 	if left := findInFiles(t, data, canaries...); len(left) > 0 {
 		t.Errorf("after the restore there is still %v", left)
 	}

@@ -25,7 +25,6 @@ import (
 	"kith.example/gateway/client"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
-	"kith.example/internal/server"
 )
 
 // download downloads a file as the given user.
@@ -245,7 +244,7 @@ func TestExport_AbortsMidFile(t *testing.T) {
 		s := startServer(t, t.TempDir())
 		s.Upload(t, "ann", "large", strings.Repeat("x", size))
 		s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
+		who, err := s.Operator.Person("demo", "ann")
 		must(t, err)
 		var signedOut error
 		to := &slowWriter{midway: map[string]func(){
@@ -255,7 +254,7 @@ func TestExport_AbortsMidFile(t *testing.T) {
 				s.erase(t, "ann")
 			},
 		}[what]}
-		if err := (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil ||
+		if err := s.Archiver.Export(to, who, "en", func() error { return signedOut }); err == nil ||
 			to.midway != nil || to.bytes > size/2 {
 			t.Errorf("%s: %v after %d of %d bytes, want an error soon after the first megabyte", what, err, to.bytes, size)
 		}
@@ -268,7 +267,7 @@ func TestExport_IncludesFilesOfSuspendedUser(t *testing.T) {
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "own")
 	s.sendDocument(t, "bob", ab, "other")
-	ann, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
+	ann, err := s.Operator.Person("demo", "ann")
 	must(t, err)
 	_, err = s.CallOn(ann.Ref(), entity.Caller{Tenant: ann.Tenant}, "Users.Suspend", &pb.SuspendUserRequest{UserId: "ann", Reason: "spam"})
 	must(t, err)

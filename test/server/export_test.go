@@ -15,7 +15,6 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/internal/cli"
-	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 )
 
@@ -122,10 +121,10 @@ func TestExport_EndsOnErasure(t *testing.T) {
 	t.Parallel()
 	for name, export := range map[string]func(*testServer, io.Writer, entity.Caller) error{
 		"the person": func(s *testServer, to io.Writer, who entity.Caller) error {
-			return (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })
+			return s.Archiver.Export(to, who, "en", func() error { return nil })
 		},
 		"the operator": func(s *testServer, to io.Writer, who entity.Caller) error {
-			return (server.Operator{Node: s.Node}).Export(to, who, "en")
+			return s.Operator.Export(to, who, "en")
 		},
 	} {
 		s := startServer(t, t.TempDir())
@@ -137,7 +136,7 @@ func TestExport_EndsOnErasure(t *testing.T) {
 			s.SendText(t, "ann", group.ID, "hello")
 		}
 		s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
+		who, err := s.Operator.Person("demo", "ann")
 		must(t, err)
 		r, w := io.Pipe()
 		go func() { _ = w.CloseWithError(export(s, w, who)) }() // CloseWithError never fails.

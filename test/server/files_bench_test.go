@@ -18,7 +18,7 @@ import (
 	"kith.example/gateway/client"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
-	"kith.example/internal/server"
+	"kith.example/internal/server/gctune"
 )
 
 const (
@@ -122,7 +122,7 @@ func (s *filesFixture) round(b *testing.B, n int) {
 // BenchmarkAMillionFiles compares the CPU time to transfer 64 KiB files on two servers, one with a thousand files and
 // one with a million. Then it checks and backs up the larger server. It takes minutes; use -benchtime 30x -timeout 1h.
 func BenchmarkAMillionFiles(b *testing.B) {
-	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	gctune.Configure(os.Getenv, os.DirFS("/"))
 	const million = 1_000_000
 	few, many := newFilesFixture(b, 1000), newFilesFixture(b, million)
 	runtime.LockOSThread()

@@ -15,7 +15,6 @@ import (
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
 	"kith.example/internal/monitor"
-	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 )
 
@@ -34,7 +33,7 @@ func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
 	}
 	var begun struct{ Ref string }
 	s.MustCall(t, "ann", "Files.Begin", `{"bytes":100}`, &begun)
-	ann, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
+	ann, err := s.Operator.Person("demo", "ann")
 	must(t, err)
 	upload, err := s.CallAs(ann, "Files.Upload", &pb.UploadRequest{Ref: begun.Ref})
 	must(t, err)

@@ -12,7 +12,7 @@ import (
 
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/internal/datadir"
-	"kith.example/internal/server"
+	"kith.example/internal/filestore"
 	"kith.example/internal/server/servertest"
 	"kith.example/storage/objects"
 )
@@ -52,7 +52,7 @@ func readStoredFile(t testing.TB, path string) ([]byte, error) {
 	if err != nil || !ok {
 		return stored, err
 	}
-	o := server.StoredObject(known.(feature.Object))
+	o := filestore.StoredObject(known.(feature.Object))
 	size := int64(len(stored))
 	if isUpload {
 		path = filepath.Join(t.TempDir(), name) // OpenDraft truncates.

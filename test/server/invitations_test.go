@@ -31,10 +31,10 @@ func (s *testServer) signUpWith(t *testing.T, username, token string) servertest
 func TestInvitations_OneOfManyWinsFirstAccount(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), invitedServer...)
-	token := tokenOfLink(s.FirstAdminLinks()["demo"])
+	token := tokenOfLink(s.Operator.FirstAdminLinks()["demo"])
 	s.Close(t)
 	s = startServer(t, s.Dir, invitedServer...)
-	if again := tokenOfLink(s.FirstAdminLinks()["demo"]); token == "" || again != token {
+	if again := tokenOfLink(s.Operator.FirstAdminLinks()["demo"]); token == "" || again != token {
 		t.Fatalf("the link's token is %q after a restart, and was %q", again, token)
 	}
 	s.Post(t, "SignIn.Methods", `{}`).Want(t, 200, `"invited"`)
@@ -64,7 +64,7 @@ func TestInvitations_OneOfManyWinsFirstAccount(t *testing.T) {
 		t.Errorf("staff = %v, want %s with every role", staff.Members, winners[0])
 	}
 	s.Post(t, "InvitePreviews.Get", `{"link":"`+token+`"}`).Want(t, 404, "invite_not_found")
-	if links := s.FirstAdminLinks(); len(links) != 0 {
+	if links := s.Operator.FirstAdminLinks(); len(links) != 0 {
 		t.Errorf("links = %v, want none", links)
 	}
 }

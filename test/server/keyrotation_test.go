@@ -10,7 +10,6 @@ import (
 
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
-	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 	"kith.example/storage"
 	"kith.example/storage/keyring"
@@ -70,7 +69,7 @@ func TestKeyRotation_KeepsBackupsReadable(t *testing.T) {
 	backups := []string{first}
 	wait := s.startRotation(t)
 	servertest.Eventually(t, "three more backups exist", func() bool {
-		dir, _, err := server.Operator{Node: s.Node}.Backup(fmt.Sprint("during-", len(backups)))
+		dir, _, err := s.Operator.Backup(fmt.Sprint("during-", len(backups)))
 		if err == nil {
 			backups = append(backups, dir)
 		} else {

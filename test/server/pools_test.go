@@ -23,8 +23,8 @@ import (
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/demo/fakemodel"
-	"kith.example/internal/server"
 	"kith.example/internal/server/servertest"
+	"kith.example/internal/tenantconf"
 )
 
 // A poolUse is a real request of ann, her bot or her tenant that needs a pool.
@@ -198,17 +198,17 @@ func newPoolFixture(t *testing.T) *poolFixture {
 
 // createApps makes the server serve a developer's apps.
 func (fx *poolFixture) createApps(developer string, n int) (numbers []entity.Tenant) {
-	var apps []server.StoredTenant
+	var apps []tenantconf.StoredTenant
 	for i := range n {
 		name := fmt.Sprint(developer, i)
 		number := entity.Tenant(1000 + i)
 		settings, _, err := config.StoredTenant(name, map[string]string{"profile": "standard"}, nil)
 		must(fx.t, err)
 		key := ed25519.NewKeyFromSeed(randomBytes(ed25519.SeedSize))
-		apps = append(apps, server.StoredTenant{Name: name, Number: number, Owner: developer, Settings: settings, SigningKey: key})
+		apps = append(apps, tenantconf.StoredTenant{Name: name, Number: number, Owner: developer, Settings: settings, SigningKey: key})
 		numbers = append(numbers, number)
 	}
-	must(fx.t, fx.UpdateStoredTenants(apps, nil))
+	must(fx.t, fx.TenantLoader.UpdateStored(apps, nil))
 	return numbers
 }
 

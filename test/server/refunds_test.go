@@ -62,7 +62,11 @@ func TestRefunds_ErasedAdvertiser(t *testing.T) {
 
 func TestRefunds_FailedRefundIsReturnedOnce(t *testing.T) {
 	t.Parallel()
-	for name, fault := range map[string]fakepayment.Fault{"lost request": fakepayment.LoseRequest, "lost response": fakepayment.LoseResponse, "declined": fakepayment.NoFault} {
+	for name, fault := range map[string]fakepayment.Fault{
+		"lost request":  fakepayment.LoseRequest,
+		"lost response": fakepayment.LoseResponse,
+		"declined":      fakepayment.NoFault,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			se := startSeller(t, sellsAds)

@@ -18,12 +18,12 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith.example/internal/server"
+	"kith.example/internal/server/gctune"
 	"kith.example/internal/service/signin"
 )
 
 func newBenchServer(b *testing.B) *testServer {
-	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	gctune.Configure(os.Getenv, os.DirFS("/"))
 	s := startServer(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
 	s.SignIn.Mailbox = &signin.Mailbox{}
 	return s

@@ -13,7 +13,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
-	"kith.example/internal/server"
+	"kith.example/internal/erasure"
 	"kith.example/internal/server/servertest"
 )
 
@@ -67,7 +67,7 @@ func (f filledTenant) wantPurged(t *testing.T, nodes ...*testServer) {
 		servertest.Eventually(t, "the deletion is listed", func() bool {
 			return len(findInFiles(t, filepath.Join(s.Dir, datadir.ErasedFile), " 0 "+datadir.StoredTenantName(f.number))) > 0
 		})
-		purges = append(purges, s.AgePurge(server.PurgeAfter))
+		purges = append(purges, s.AgePurge(erasure.PurgeAfter))
 	}
 	for _, purged := range purges {
 		servertest.Eventually(t, "the node has purged", purged)
