@@ -3,6 +3,7 @@ version: "2"
 
 linters:
   default: none
+  # `make lint` adds errcheck, and ignores its findings in the files of internal/tools/lint/exempt.txt.
   enable:
     - govet
     - ineffassign
@@ -14,6 +15,8 @@ linters:
       # The defaults of the staticcheck command, which leave out naming rules and optional refactorings.
       checks: [all, -QF*, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -ST1023]
   exclusions:
+    presets:
+      - std-error-handling # errcheck allows Close, Flush, printing, os.Remove and os.Setenv.
     paths:
       - node_modules
     rules:
@@ -39,3 +42,4 @@ formatters:
 issues:
   max-issues-per-linter: 0
   max-same-issues: 0
+  uniq-by-line: false # An ignored errcheck finding must not hide another one on its line.

@@ -66,6 +66,12 @@ check: lint check-generated ## run the linters and check the generated code
 lint: ## run golangci-lint
 	@$(SCRIPTS)/lint . internal/tools sdk/go test/clients
 
+lint-new: ## run ShellCheck, ruff and ktlint on new files
+	@$(SCRIPTS)/lint-new shell python kotlin
+
+lint-exempt: ## update the list of older files that those linters and errcheck skip; run it after moving files
+	@$(SCRIPTS)/lint-exempt
+
 check-generated: ## fail if generated code is out of date
 	cd internal/tools && go run ./generate -root ../.. -check
 
@@ -82,8 +88,8 @@ test-slow: ## run the tests that the last `make test` skipped
 test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
-nightly: ## run all browser tests, all Go tests under the race detector, long simulations, fuzzing and the soak test
-	@$(MAKE) --keep-going browsers race sim cluster-sim fuzz soak retention broadcast endurance MUTANTS=1 FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+nightly: ## run all browser tests, all Go tests under the race detector, long simulations, cluster faults, fuzzing and the soak test
+	@$(MAKE) --keep-going browsers race sim cluster-sim cluster-faults fuzz soak retention broadcast endurance MUTANTS=1 FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
 
 broadcast: ## kill a server while it sends a notice to USERS=100000 users
 	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)
@@ -163,4 +169,4 @@ compare: build ## compare Kith with other servers (bench/peers); FLAGS="--server
 	bin/kith load compare --out bin/compare $(FLAGS)
 
 clean: ## remove binaries, test results and npm packages
-	rm -rf bin {web,web/app,web/app/native,test/clients,test/docs}/node_modules sdk/kotlin/*/target sdk/swift/.build
+	rm -rf bin {web,web/app,web/app/native,sdk/ui,test/clients,test/docs}/node_modules sdk/kotlin/*/target sdk/swift/.build
