@@ -13,11 +13,12 @@ NO_DEBUG := -gcflags=all=-dwarf=false -ldflags=-s
 TAGS := pebblegozstd
 export GOFLAGS := $(shell go env GOFLAGS) -tags=$(TAGS) -trimpath '-toolexec=env GOGC=400' $(if $(filter 1,$(DEBUG)),,$(NO_DEBUG))
 
-# A -tags flag replaces the one in GOFLAGS.
-export MUTANT_TAGS := mutants,$(TAGS)
+# A build contains the mutants only with this overlay, which WRITE_OVERLAY generates from test/mutant/patches.
+export MUTANT_OVERLAY := $(CURDIR)/bin/.mutants/overlay.json
+WRITE_OVERLAY := go -C '$(CURDIR)' run ./test/mutant/overlay '$(MUTANT_OVERLAY)'
 # Vet is off here because `make lint` runs it. Outside CI, `make test` skips packages that have not changed.
 export TEST_FLAGS := -vet off -parallel 6 $(if $(CI),-count 1)
-GO_TEST := go test $(TEST_FLAGS) -count 1 $(if $(MUTANTS),-tags $(MUTANT_TAGS))
+GO_TEST := $(if $(MUTANTS),$(WRITE_OVERLAY) &&) go test $(TEST_FLAGS) -count 1 $(if $(MUTANTS),-overlay '$(MUTANT_OVERLAY)')
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+: .*##' Makefile | sed 's/:.*##/\t/' | expand -t 15
@@ -123,7 +124,8 @@ screenshots: build ## take a screenshot of every screen; ONLY="poll" selects by 
 	@ONLY="$(ONLY)" node web/test/screenshots.mjs
 
 seeds: ## replace the stored simulation seeds that a change has invalidated
-	$(GO_TEST) -tags $(MUTANT_TAGS) -timeout 1h ./test/features ./actors/cluster ./actors/cluster/raft -run 'TestMutants|TestSimulation_' -update-seeds
+	$(WRITE_OVERLAY)
+	$(GO_TEST) -overlay '$(MUTANT_OVERLAY)' -timeout 1h ./test/features ./actors/cluster ./actors/cluster/raft -run 'TestMutants|TestSimulation_' -update-seeds
 
 sim: ## run the crash simulation with new seeds; FOR=10m, FIRST=seed
 	$(GO_TEST) ./test/features -run 'TestCrash$$' -timeout 0 -for $(or $(FOR),2m) -first $(or $(FIRST),$$(date +%s)000) -v
@@ -132,7 +134,7 @@ cluster-sim: ## simulate clusters with faults; FOR=10m, FIRST=seed
 	$(GO_TEST) ./actors/cluster/raft ./actors/cluster -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 cluster-faults: build ## inject faults into real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, SETS=n, SPLIT_KILLS=n, MUTANT=name
-	$(if $(MUTANT),go build -tags $(MUTANT_TAGS) -o bin/kith-mutants ./cmd/kith)
+	$(if $(MUTANT),$(WRITE_OVERLAY) && go build -overlay '$(MUTANT_OVERLAY)' -o bin/kith-mutants ./cmd/kith)
 	go build -o bin/kith-faults ./loadtest/faults
 	bin/kith-faults -kith bin/kith$(if $(MUTANT),-mutants) -mutant '$(MUTANT)' -gateways $(or $(GATEWAYS),0) \
 		-sets $(or $(SETS),1) -split-kills $(or $(SPLIT_KILLS),0) -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
@@ -147,6 +149,7 @@ retention: ## simulate three years under each privacy policy, and check when row
 	$(GO_TEST) ./test/features -run TestClaims_Retention -timeout 0 -retention-days 1096
 
 attack: ## simulate attacks on location privacy, and write the results to geo/ATTACK.md
+	@$(WRITE_OVERLAY)
 	@$(SCRIPTS)/attack
 
 fuzz: ## run each fuzz target for 30 seconds; FUZZTIME=10m

@@ -44,7 +44,7 @@ var levels = map[string]int{
 var upwardImports = map[string]string{"actors/sim": "internal/export"}
 
 const (
-	kernel = "actors/entity actors/pb actors/policy actors/mutant actors/limiter "
+	kernel = "actors/entity actors/pb actors/policy actors/limiter "
 	// customServer is what a server with its own features may import, besides its own packages.
 	customServer = kernel + "actors/conversation actors/user . "
 )
@@ -56,7 +56,6 @@ var imports = map[string]string{
 	"geo":                 "",
 	"storage/kv":          "",
 	"actors/pb":           "",
-	"actors/mutant":       "actors/mutant",
 	"actors/phonenumber":  "",
 	"actors/policy":       "actors/pb",
 	"actors/limiter":      "actors/entity",

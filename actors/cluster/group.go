@@ -205,7 +205,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.member, err = raft.Start(raft.Config{
 		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.ids(true), Learners: r.ids(false), Send: g.send, Fail: g.fail,
-		Group: g.machine.Group(), Mutant: selectedMutant(),
+		Group: g.machine.Group(),
 		Changed: func() {
 			select {
 			case g.changed <- struct{}{}:

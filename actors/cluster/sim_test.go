@@ -10,10 +10,10 @@ import (
 	"kith.example/actors/cluster/raft/rafttest"
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/mutant"
-	"kith.example/actors/mutant/mutanttest"
 	"kith.example/actors/sim"
 	"kith.example/storage"
+	"kith.example/test/mutant"
+	"kith.example/test/mutant/mutanttest"
 )
 
 var steps = flag.Int("steps", 3000, "how much happens in one simulation")

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 )
@@ -124,9 +123,7 @@ func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 		closeAt(m, head)
 	}
 	putMember(tx, key, m)
-	if !tx.Mutant(mutant.EventToClosedSide) {
-		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
-	}
+	CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	info.Members--
 	removeBot(info, key.User)
 }

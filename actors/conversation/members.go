@@ -2,7 +2,6 @@ package conversation
 
 import (
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -300,9 +299,6 @@ func ClearMessages(tx *entity.Tx, user uint64) {
 func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
 	retainDenials(info, m)
-	if tx.Mutant(mutant.RestrictionLost) {
-		m.Restriction = nil
-	}
 	closeAt(m, seq)
 	if card := (pb.MemberAttributesKey{Member: m.Number}); Attributes.Has(tx, card) {
 		Attributes.Delete(tx, card)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -284,7 +283,7 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 		kind = pb.Readers_MEMBERS
 		may = true
 	case kind == pb.Readers_CHOSEN:
-		may = e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.QueryMutant(r.v, mutant.PostForMore))
+		may = e.By != "" && slices.Contains(row.Chosen, r.member.Number)
 	default:
 		may = e.By != "" && kind != pb.Readers_ONLY_ME
 	}
@@ -370,7 +369,7 @@ func AskAuthor(v entity.Viewer, author, reader string, kind pb.Readers_Kind) *pb
 		case *pb.PersonStatusResponse:
 			allowed = !reply.Blocks && !(reply.Minor && decision.AdultsOnly)
 		case *pb.FollowingResponse:
-			allowed = reply.Yes && !entity.QueryMutant(v, mutant.PostForFewer)
+			allowed = reply.Yes
 		}
 		if !allowed {
 			return nil

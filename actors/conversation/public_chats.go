@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 )
@@ -60,9 +59,6 @@ func visitorScope(v *entity.View, m *pb.Member) entity.ReadScope {
 	own := membershipScope(v, m)
 	reader := NewReader(v, v.Caller())
 	from := Of(v).PublicFrom
-	if entity.QueryMutant(v, mutant.PrivatePastShown) {
-		from = 1
-	}
 	return entity.ReadScope{
 		Intervals:  openInterval(slices.Clone(own.Intervals), from),
 		HiddenAsks: true,

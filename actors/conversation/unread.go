@@ -2,7 +2,6 @@ package conversation
 
 import (
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 )
@@ -165,7 +164,7 @@ func IsQuiet(sent *pb.MessageSent) bool {
 
 // MarkRevoked excludes a revoked message from all unread counts.
 func MarkRevoked(tx *entity.Tx, seq uint64) {
-	if e := tx.Event(seq); e != nil && !tx.Mutant(mutant.DriftingUnread) {
+	if e := tx.Event(seq); e != nil {
 		setMark(tx, 0, markGone, e.Ordinal(), true)
 	}
 }

@@ -5,7 +5,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -241,11 +240,6 @@ func (tx *Tx) answeredAsk(q *PendingAsk) *PendingAsk {
 	}
 	if known := tx.answers[q.key]; known != nil {
 		return known
-	}
-	if tx.Mutant(mutant.DraftKept) {
-		for key, s := range tx.local {
-			tx.memory.cacheRow(key, s)
-		}
 	}
 	return q
 }

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -182,9 +181,6 @@ func readInlineReply(tx *Tx, seq uint64, key requestKey, oldest uint32) *request
 // load rebuilds the index, starting at bucket from.
 func (a *replyIndex) load(m *Memory, q *dedupCache, tx *Tx, from uint32) {
 	*a = replyIndex{loaded: true, from: from}
-	if m.Mutant.Is(mutant.RequestsForgotten) {
-		return
-	}
 	q.walk(m, from, requestKey{}, func(k requestKey, bucket uint32, val []byte) bool {
 		var row pb.StoredReply
 		if err := row.UnmarshalVT(val); err != nil {

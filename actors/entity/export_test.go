@@ -110,6 +110,18 @@ func (m *Memory) Held() (rows, pending, events, requests int) {
 	return len(m.rows), len(m.pending), len(m.events), m.requests.count
 }
 
+// LogScanner returns a function that scans the events in view, merged with those that are now pending in m.
+func (m *Memory) LogScanner(view Reader) func(reverse bool, yield func(key []byte) bool) {
+	pending := map[string]*slot{}
+	for _, e := range m.events {
+		pending[string(logKey(nil, m.ref, e.seq))] = &slot{val: e.val}
+	}
+	lower, upper := Range(m.ref, logTable)
+	return func(reverse bool, yield func(key []byte) bool) {
+		mergeRows(view, lower, upper, reverse, pending, nil, func(key []byte, _ *slot) bool { return yield(key) })
+	}
+}
+
 // RowBytes returns m's own estimate of the bytes that its rows and requests use.
 func (m *Memory) RowBytes() (rows, requests int) {
 	return m.bytes, m.requests.bytes() + m.requests.replies.bytes()

@@ -328,20 +328,17 @@ func TestMemory_OverlayScansAgreeInBothDirections(t *testing.T) {
 			w.must(Say("y"))
 		}
 		m := w.memory(one)
-		view := entity.UndurableView(m, w.store.Snapshot())
-		lower, upper := entity.Range(one, logTable)
+		scan := m.LogScanner(w.store.Snapshot())
 		var up, down []string
 		for _, reverse := range []bool{false, true} {
 			into := &up
 			if reverse {
 				into = &down
 			}
-			if err := view.Scan(lower, upper, reverse, func(key, _ []byte) bool {
+			scan(reverse, func(key []byte) bool {
 				*into = append(*into, string(key))
 				return true
-			}); err != nil {
-				t.Fatal(err)
-			}
+			})
 		}
 		slices.Reverse(down)
 		head := w.must(Say("z"))[0]
@@ -350,12 +347,10 @@ func TestMemory_OverlayScansAgreeInBothDirections(t *testing.T) {
 		}
 		for n := range up {
 			var first []string
-			if err := view.Scan(lower, upper, true, func(key, _ []byte) bool {
+			scan(true, func(key []byte) bool {
 				first = append(first, string(key))
 				return len(first) <= n
-			}); err != nil {
-				t.Fatal(err)
-			}
+			})
 			if len(first) != n+1 {
 				t.Fatalf("stopped after %d, want %d", len(first), n+1)
 			}

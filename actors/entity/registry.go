@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 )
@@ -38,7 +37,6 @@ type Registry struct {
 	needsSecret bool               // set by WithoutSecret
 	stores      Stores             // nil if one store has all shards
 	reportLoop  func(stack string) // nil outside tests
-	Mutant      mutant.Switch      // query mutant for tests; set before the first call
 
 	sessionCutoff int64 // see SessionCutoff
 }

@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/storage/kv"
 )
@@ -292,9 +291,7 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 	if t.Number != h.number {
 		panic(fmt.Sprintf("entity: Rewrite of event %d changes its type to %s", seq, t.Name))
 	}
-	if !tx.Mutant(mutant.RevokedBodyStays) {
-		tx.replaceRow(old, encodeEvent(seq, &h, t, body))
-	}
+	tx.replaceRow(old, encodeEvent(seq, &h, t, body))
 }
 
 // replaceRow overwrites an event's row with val, and preserves its revision.

@@ -7,7 +7,6 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/limiter"
-	"kith.example/actors/mutant"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
 )
@@ -252,10 +251,6 @@ func (a *Activation) closeView() { a.core.closeView(a.read.Reader.(entity.Snapsh
 func (c *Core) enqueue(a *Activation, it commitItem, now time.Duration) {
 	it.bytes = bytesOf(it.out.Writes)
 	c.bytes.Add(int64(it.bytes))
-	if c.repliesEarly(&it) {
-		it.job.done(entity.Result{Reply: it.out.Reply, Err: it.out.Err})
-		it.job.done = nil
-	}
 	shardOf := a.Ref().Shard()
 	s := &c.shards[shardOf]
 	s.mu.Lock()
@@ -298,20 +293,6 @@ func (c *Core) wakeLater(shard uint16) {
 func (c *Core) wake(shard uint16) {
 	if c.dirty.Or(1<<shard)&(1<<shard) == 0 {
 		c.Scheduler.Wake()
-	}
-}
-
-// repliesEarly implements the three mutants that reply before the fsync.
-func (c *Core) repliesEarly(it *commitItem) bool {
-	switch {
-	case !mutant.Enabled || it.job == nil || it.job.done == nil:
-		return false
-	case it.out.Err != nil:
-		return c.Mutant.Is(mutant.RefusalBeforeSync)
-	case it.out.Repeat:
-		return c.Mutant.Is(mutant.RepeatBeforeSync)
-	default:
-		return c.Mutant.Is(mutant.ReplyBeforeSync)
 	}
 }
 
@@ -395,7 +376,7 @@ func (a *Activation) canUnload() bool {
 		return false
 	}
 	a.memory.MarkDurable(a.durable.Load()) // No job is running, so its memory may be used here.
-	return !a.memory.Pending() || a.core.Mutant.Is(mutant.PassivatePending)
+	return !a.memory.Pending()
 }
 
 // recordFaults logs and counts the faults of a Step.

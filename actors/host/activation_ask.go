@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/policy"
 )
 
@@ -57,7 +56,7 @@ func senderOf(j *Job) sender {
 // holdIfBlocked queues j if an earlier job from the same sender is suspended, or rejects it if too many
 // calls are held. It returns false if j can run now.
 func (a *Activation) holdIfBlocked(j *Job) bool {
-	if len(a.held) == 0 || j.asks != nil || a.core.Mutant.Is(mutant.CallOvertakes) {
+	if len(a.held) == 0 || j.asks != nil {
 		return false
 	}
 	s := senderOf(j)
@@ -179,10 +178,6 @@ func (r *askRound) ask() {
 func (r *askRound) answer(questions []*entity.PendingAsk) {
 	c := r.activation.core
 	view := c.Storage.Snapshot()
-	if c.Mutant.Is(mutant.UndurableAnswer) {
-		c.closeView(view)
-		view = c.dirtyView(questions[0].To)
-	}
 	read := c.beginRead(view)
 	defer read.end()
 	env := read.env(r.policy)

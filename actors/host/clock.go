@@ -9,7 +9,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 )
 
 // The server keeps its own time, by adding monotonic elapsed time to the last trusted time. While the
@@ -271,9 +270,6 @@ func (k *serverClock) commitMeta() entity.CommitMeta {
 
 // Now returns the server's time. Use it instead of the system clock.
 func (r *Replica) Now() time.Time {
-	if r.Mutant.Is(mutant.ClockTrusted) {
-		return r.Clock.Now()
-	}
 	return r.time.now()
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 )
 
 // Consumer handles the events that an entity.Consumer declares.
@@ -368,9 +367,6 @@ func (f *consumerRunner) failed(err error) {
 // from the backfill.
 func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 	p := &journalPage{until: &entity.Progress{Consumer: f.Name, Commit: f.commit, Read: f.backfillKey, StuckAt: f.stuckAt}, left: len(events)}
-	if f.core.Mutant.Is(mutant.ConsumerAhead) {
-		f.progress.Store(p.until)
-	}
 	type first struct {
 		entity.JournalEntry
 		line *eventQueue

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
 )
@@ -180,9 +179,6 @@ type Config struct {
 
 	// Answered, if set, receives each batch of answered asks. Only the simulation uses it.
 	Answered func([]*entity.PendingAsk)
-
-	// Mutant activates a deliberate bug, in builds with -tags mutants.
-	Mutant mutant.Switch
 }
 
 // The defaults of Config.
@@ -383,7 +379,6 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	if a == nil {
 		a = &Activation{core: c}
 		a.memory = entity.NewMemory(ref, a.openView)
-		a.memory.Mutant = c.Mutant
 		s.activations[ref] = a
 		a.lruEntry = s.lru.PushBack(a)
 		c.Scheduler.Spawn(a)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/policy"
 )
 
@@ -80,9 +79,6 @@ func pairOf(t *entity.Tell) pair { return pair{t.From, t.Call.To} }
 
 // resumeOutbox loads the tells that were not delivered when the node stopped.
 func (c *Core) resumeOutbox(view entity.Reader) error {
-	if c.Mutant.Is(mutant.OutboxNotResumed) {
-		return nil
-	}
 	for shard := range c.Owned().All() {
 		err := c.Registry.Outbox(view, shard, func(t *entity.Tell) bool {
 			if t.Replayed && !t.Unknown {

@@ -2,7 +2,6 @@ package host
 
 import (
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 )
 
 // Query runs a query on the durable view, in the pool.
@@ -22,7 +21,7 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 			done(entity.Result{Err: limitError(refusal, isClientRequest(call))})
 			return
 		}
-		read := r.beginRead(r.reader(call.To))
+		read := r.beginRead(r.Storage.Snapshot())
 		defer read.end()
 		read.watchdog.canceled = call.Canceled
 		if !read.Owns(call.To) {
@@ -109,7 +108,7 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 		}
 		all := make([]entity.Position, len(refs))
 		for i, ref := range refs {
-			read := r.beginRead(r.positionReader(ref))
+			read := r.beginRead(r.Storage.Snapshot())
 			all[i] = read.position(ref, viewer, policy)
 			read.end()
 		}
@@ -130,7 +129,7 @@ func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref,
 			done(entity.Page{Err: refusal})
 			return
 		}
-		read := r.beginRead(r.reader(ref))
+		read := r.beginRead(r.Storage.Snapshot())
 		page := entity.Page{Err: ErrShardMoved}
 		if read.Owns(ref) {
 			page = read.registry.Replay(read.view, ref, viewer, policy, after, limit)
@@ -147,34 +146,6 @@ func (r *Replica) recordReadFault(ref entity.Ref, fault error) {
 		r.metrics.unreadable.Inc()
 		r.Log.Error("failed to read event log", "kind", ref.Kind.String(), "error", fault)
 	}
-}
-
-// reader returns the durable view, or, with a mutant, one with rows that are not
-// durable.
-func (r *Replica) reader(ref entity.Ref) entity.Snapshot {
-	if r.Mutant.Is(mutant.UndurableQuery) {
-		return r.core.Load().dirtyView(ref)
-	}
-	return r.Storage.Snapshot()
-}
-
-func (r *Replica) positionReader(ref entity.Ref) entity.Snapshot {
-	if r.Mutant.Is(mutant.UndurablePosition) {
-		return r.core.Load().dirtyView(ref)
-	}
-	return r.Storage.Snapshot()
-}
-
-// dirtyView returns a view with the rows in an entity's memory. Only mutants use it.
-func (c *Core) dirtyView(ref entity.Ref) entity.Snapshot {
-	view := c.Storage.Snapshot()
-	s := &c.shards[ref.Shard()]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if b := s.activations[ref]; b != nil {
-		return entity.UndurableView(b.memory, view)
-	}
-	return view
 }
 
 // meteredReader counts the rows and bytes read, including those of asks, so that the caller can be

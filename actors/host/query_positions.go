@@ -65,7 +65,7 @@ func (r *Replica) readPositions(viewer entity.Caller, gone func() bool, done fun
 			done(failedPositions(viewer, refusal))
 			return
 		}
-		read := r.beginRead(r.positionReader(viewer.Ref()))
+		read := r.beginRead(r.Storage.Snapshot())
 		defer read.end()
 		w := list(read, pol)
 		if r.Owned() != read.Owned() { // The head cache does not follow the logs that have just moved.

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
 )
@@ -198,7 +197,7 @@ func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 // publishAll passes durable events, or signals, to the listener.
 func (r *Replica) publishAll(events []*entity.Event) {
 	for _, e := range events {
-		if e.Seq != 0 && !r.Mutant.Is(mutant.StaleHead) {
+		if e.Seq != 0 {
 			r.heads.update(e)
 		}
 		r.publish(e)

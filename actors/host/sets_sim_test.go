@@ -14,8 +14,8 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
+	"kith.example/test/mutant"
 )
 
 // These mutants are in the simulated network and clients, so they need no build tag.

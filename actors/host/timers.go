@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 )
 
 // timerRunner fires timers when they are due. Timers live in the store. The runner tracks only each
@@ -271,7 +270,7 @@ func keyOf(d *entity.DueTimer) timerKey { return timerKey{d.Ref, d.Name()} }
 
 // released updates the timer state from a durable outcome.
 func (t *timerRunner) released(it *commitItem) {
-	if it.out.NextTimer != 0 && !t.core.Mutant.Is(mutant.TimerDropped) {
+	if it.out.NextTimer != 0 {
 		t.noteDue(it.activation.Ref().Shard(), it.out.NextTimer)
 	}
 	if it.out.NextTimer != 0 && time.UnixMilli(it.at).Sub(t.core.Now()) > maxLate {

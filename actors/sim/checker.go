@@ -9,9 +9,9 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/storage/kv"
+	"kith.example/test/mutant"
 )
 
 // checker verifies a world against two models of the store: the current model, which includes every Step's
@@ -165,7 +165,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 // compare repeats the Step on the model, with an empty cache.
 func (c *checker) compare(b *host.Activation, j *host.Job, env entity.Env, out *entity.Outcome) {
 	cold := entity.NewMemory(b.Ref(), func() (entity.Reader, func()) { return c.current, func() {} })
-	cold.Mutant = mutant.Activate(mutant.InModel(c.w.mutant))
+	mutant.Activate(cold, inModel(c.w.mutant))
 	var want entity.Outcome
 	switch {
 	case j.Call() != nil:
@@ -450,4 +450,15 @@ func jobName(j *host.Job) string {
 	default:
 		return "tell " + j.Tell().Call.Method.Name
 	}
+}
+
+// inModel returns id if it is a bug in the logic of a Step, and None otherwise. The reference model runs
+// the same logic and would share such a bug, so another check must detect it.
+func inModel(id mutant.ID) mutant.ID {
+	switch id {
+	case "answer-ends-twice", "cell-shown", "drifting-unread", "erased-returns", "event-to-closed-side", "file-kept",
+		"move-shown-at-once", "restriction-lost", "revision-lost", "seat-twice", "table-forgotten":
+		return id
+	}
+	return mutant.None
 }

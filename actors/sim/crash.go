@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
+	"kith.example/test/mutant"
 )
 
 // Run configures one simulation run, which is fully determined by its seed.
@@ -70,7 +70,7 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	reg.Mutant = mutant.Activate(run.Mutant)
+	mutant.Activate(reg, run.Mutant)
 	w := newWorld(run.Seed, reg.WithSecret(run.Secret), run.Mutant, run.Trace)
 	w.secret = run.Secret
 	w.inspect = run.Inspect

@@ -22,9 +22,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
+	"kith.example/test/mutant"
 )
 
 // RunScripts runs each file that matches glob against a new server, and compares the output with the
@@ -153,7 +153,7 @@ type Server struct {
 	// Restored is when the store was restored, in Unix seconds.
 	Restored int64
 	// Mutant activates a deliberate bug in the server's Steps.
-	Mutant mutant.Switch
+	Mutant mutant.ID
 	// Tamper, if set, changes the outcome of each Step before it is committed, to simulate a bug.
 	Tamper func(method string, out *entity.Outcome)
 	// OnEvent, if it is set, receives every event and every signal.
@@ -644,7 +644,7 @@ func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outco
 
 func (s *Server) memory(ref entity.Ref) *entity.Memory {
 	m := entity.NewMemory(ref, func() (entity.Reader, func()) { return s.storeOf(ref.Shard()), func() {} })
-	m.Mutant = s.Mutant
+	mutant.Activate(m, s.Mutant)
 	return m
 }
 

@@ -12,10 +12,10 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/storage"
+	"kith.example/test/mutant"
 )
 
 // world simulates one node on a single thread. It runs the real host and storage on a disk that can lose
@@ -153,7 +153,7 @@ func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
-		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Resolver: w, Rooms: defaultOccupants, Consumers: w.startConsumers(),
+		IdleAfter: time.Minute, Resolver: w, Rooms: defaultOccupants, Consumers: w.startConsumers(),
 		MaxTellsPerCaller: 3, // Low enough to trigger backpressure.
 	}
 	if w.check != nil {

@@ -4,7 +4,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -67,10 +66,6 @@ func rejectIfErased(v entity.Viewer, req proto.Message) error {
 	case *pb.UseFileRequest, *pb.ShareOwnFileRequest: // Other users' messages can keep the user's files.
 		return nil
 	case *pb.ForgetRelationRequest: // Rejecting it would make two erased users exchange this request forever.
-		return nil
-	}
-	if tx, ok := v.(*entity.Tx); ok && tx.Mutant(mutant.ErasedReturns) {
-		Accounts.Delete(tx)
 		return nil
 	}
 	if about, ok := req.(interface{ GetBotId() string }); ok && v.Person(about.GetBotId()).Ref() == v.Self() {

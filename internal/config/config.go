@@ -9,7 +9,6 @@ import (
 
 	"kith.example/actors/cluster"
 	"kith.example/actors/host"
-	"kith.example/actors/mutant"
 	"kith.example/actors/policy"
 	"kith.example/gateway/certs"
 	"kith.example/gateway/httpapi"
@@ -142,8 +141,6 @@ type Config struct {
 	ClockSpeed uint16          `toml:"-"`
 	// Clock replaces the system clock in tests.
 	Clock host.Clock `toml:"-"`
-	// Mutant activates a deliberate bug in tests.
-	Mutant mutant.Switch `toml:"-"`
 	// Rehearsal is true if the data directory is a test copy from `kith restore --rehearsal`.
 	Rehearsal bool `toml:"-"`
 }

@@ -68,7 +68,6 @@ func (n *Node) translationService() service {
 				Tenants:  n.Tenants,
 				Settings: func(t *tenancy.Tenant) translate.Tenant { return n.TenantLoader.ConfigOf(t).TranslationConfig(t.Name) },
 				Pool:     n.outbound,
-				Mutant:   n.Config.Mutant,
 			})
 			return nil
 		},

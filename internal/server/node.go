@@ -268,7 +268,7 @@ func (n *Node) openHost(clockRight bool) error {
 	return n.Host.Open(host.Config{
 		Registry: registry, Listener: eventListener{hub, n}, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
 		Served: n.Tenants, TenantSettings: settings, Consumers: n.consumers(), Index: n.indexStore(),
-		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed, Mutant: n.Config.Mutant,
+		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(memoryBytes()),
 		MaxLoadedBytes:     config.LoadedBytes(memoryBytes()), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
 		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.TenantLoader.LoadStored, CommitDelay: commitDelay,

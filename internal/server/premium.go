@@ -10,7 +10,7 @@ func (n *Node) premiumService() service {
 	return service{
 		Open: func() error {
 			n.premium = premium.New(premium.Deps{
-				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Log: n.Log, Mutant: n.Config.Mutant,
+				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Log: n.Log,
 				Reconciler: n.reconciler,
 			})
 			return nil

@@ -14,7 +14,7 @@ import (
 func (n *Node) openSignIn() error {
 	n.SignIn = signin.New(signin.Deps{
 		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Monotonic: monotonicNow, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox,
-		Log: n.Log, Metrics: n.Metrics, Intrusions: n.Intrusions, Mutant: n.Config.Mutant,
+		Log: n.Log, Metrics: n.Metrics, Intrusions: n.Intrusions,
 		Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) *signin.Tenant { return tenantconf.Of(t).SignInTenant }, Page: n.SignInURL, Pool: n.outbound,
 	})
 	return nil

@@ -48,7 +48,7 @@ var (
 	setCount     = flag.Int("sets", 1, "number of replica sets to grow to: 1, 2, 4 or 8; several sets imply at least 2 gateways")
 	splitKills   = flag.Int("split-kills", 0, "instead of injecting faults, grow new clusters until this many splits were interrupted by a kill")
 	upgradeFrom  = flag.String("upgrade-from", "", "older Kith binary to start with; before the faults, each process is upgraded to -kith")
-	mutantName   = flag.String("mutant", "", "mutant to activate in a -kith built with -tags mutants; succeed only if Porcupine rejects a history")
+	mutantName   = flag.String("mutant", "", "mutant to activate in a -kith built with test/mutant/overlay; succeed only if Porcupine rejects a history")
 	inside       = flag.String("inside", "", "internal: working directory of the re-executed process")
 )
 

@@ -111,7 +111,7 @@ func (n *node) start() {
 	cmd := exec.Command("nsenter", args...)
 	done := make(chan struct{})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	cmd.Env = append(os.Environ(), cluster.MutantEnv+"="+*mutantName)
+	cmd.Env = append(os.Environ(), "TEST_KITH_MUTANT="+*mutantName)
 	said, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/mutant"
-	"kith.example/actors/mutant/mutanttest"
 	"kith.example/actors/pb"
 	"kith.example/geo"
+	"kith.example/test/mutant"
+	"kith.example/test/mutant/mutanttest"
 )
 
 var longAttack = flag.Bool("attack", false, "attack people nearby with more accounts, and in more worlds")
@@ -51,7 +51,7 @@ func withAndWithout(t *testing.T, id mutant.ID, attack func(*testing.T, mutant.I
 func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target func(minute int) geo.Point) (answers []string) {
 	s := newServer(t)
 	reach := 1
-	s.Mutant = mutant.Activate(id)
+	s.Mutant = id
 	if *longAttack {
 		reach = 3
 	}
@@ -97,7 +97,7 @@ func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
 	if *longAttack {
 		minutes = len(inside)
 	}
-	withAndWithout(t, mutant.CellShown, func(t *testing.T, id mutant.ID) {
+	withAndWithout(t, "cell-shown", func(t *testing.T, id mutant.ID) {
 		stands := spyOn(t, id, south, minutes, func(int) geo.Point { return inside[0] })
 		walks := spyOn(t, id, south, minutes, func(minute int) geo.Point { return inside[(minute*37+80)%len(inside)] })
 		differ := 0
@@ -122,7 +122,7 @@ func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 	if *longAttack {
 		step = 1
 	}
-	withAndWithout(t, mutant.MoveShownAtOnce, func(t *testing.T, id mutant.ID) {
+	withAndWithout(t, "move-shown-at-once", func(t *testing.T, id mutant.ID) {
 		worlds := 0
 		apart := map[string]bool{}
 		for crosses := 1; crosses < minutes; crosses += step {

@@ -10,9 +10,9 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/mutant"
-	"kith.example/actors/mutant/mutanttest"
 	"kith.example/actors/sim"
+	"kith.example/test/mutant/mutanttest"
+	"kith.example/test/mutant/patches"
 )
 
 var (
@@ -69,7 +69,7 @@ func TestMutants(t *testing.T) {
 	t.Parallel()
 	mutanttest.Require(t)
 	const maxSeeds = 500 // The rarest mutants need about 20.
-	for _, id := range mutant.Server() {
+	for _, id := range patches.Mutants("crash") {
 		t.Run(string(id), func(t *testing.T) {
 			t.Parallel()
 			mutanttest.Detect(t, string(id), maxSeeds, func(seed uint64) error {

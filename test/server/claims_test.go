@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/mutant"
-	"kith.example/actors/mutant/mutanttest"
 	"kith.example/actors/pb"
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/claims/claimstest"
@@ -18,6 +16,8 @@ import (
 	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/demo/fakepayment"
 	"kith.example/internal/server/servertest"
+	"kith.example/test/mutant"
+	"kith.example/test/mutant/mutanttest"
 )
 
 // startWithFault starts a server on which ann and bob are adults. fault is a mutant or a setting of the tenant.
@@ -30,10 +30,9 @@ func startWithFault(t *testing.T, profile, fault string, set ...string) *testSer
 		set = append(set, "tenants.demo."+fault)
 		fault = ""
 	}
-	cfg := servertest.Config(t, t.TempDir(), set...)
-	cfg.Mutant = mutant.Activate(mutant.ID(fault))
-	s, err := startWithConfig(t, cfg)
+	s, err := startWithConfig(t, servertest.Config(t, t.TempDir(), set...))
 	must(t, err)
+	mutant.Activate(s.Host.Registry, mutant.ID(fault))
 	for _, user := range []string{"ann", "bob"} {
 		if c := s.clientFor(t, user); strings.Contains(c.call("Ages.Get", "{}").Text, "asked") {
 			c.call("Ages.Declare", `{"birth_date":"1990-01-01","country":"US"}`)
@@ -67,7 +66,9 @@ func (s *testServer) checkNotStored(t *testing.T, texts ...string) error {
 func startDevicesWithFault(t *testing.T, profile, fault string) (s *testServer, ann, bob *e2eeDevice) {
 	t.Helper()
 	s = startWithFault(t, profile, fault)
-	return s, s.openDevice(t, "ann", "phone", e2ee.Config{Mutant: s.Config.Mutant}), s.openDevice(t, "bob", "phone", e2ee.Config{})
+	var faulty e2ee.Config
+	mutant.Activate(&faulty, mutant.ID(fault))
+	return s, s.openDevice(t, "ann", "phone", faulty), s.openDevice(t, "bob", "phone", e2ee.Config{})
 }
 
 func TestClaims_UnreadableDirects(t *testing.T) {

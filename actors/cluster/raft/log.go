@@ -12,7 +12,6 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/storage"
 )
 
@@ -34,10 +33,9 @@ var First = EntryID{Index: 1, Term: 1}
 // Log implements the log methods of raft.Storage. It supports one writer and any number of concurrent
 // readers.
 type Log struct {
-	db     *storage.DB
-	mutant mutant.Switch
-	group  uint64    // owned by the writer
-	state  hardState // owned by the writer; commit may be ahead of the value on disk
+	db    *storage.DB
+	group uint64    // owned by the writer
+	state hardState // owned by the writer; commit may be ahead of the value on disk
 
 	mu     sync.RWMutex // guards the fields below
 	begin  EntryID
@@ -109,7 +107,7 @@ func (l *Log) reconcile(applied EntryID) error {
 	if applied.Index < l.begin.Index {
 		return ErrBehind
 	}
-	if l.state.term < applied.Term || l.mutant.Is(mutant.VoteNotKept) {
+	if l.state.term < applied.Term {
 		l.state.term = max(applied.Term, l.Last().Term)
 		l.state.vote = 0
 	}
@@ -175,11 +173,7 @@ func (l *Log) write(asked []*pb.Message) error {
 	if len(writes) == 0 && !promised {
 		return nil
 	}
-	commit := l.db.Commit
-	if l.mutant.Is(mutant.LogNotSynced) {
-		commit = l.db.Apply
-	}
-	if err := commit(append(writes, l.stateRow())); err != nil {
+	if err := l.db.Commit(append(writes, l.stateRow())); err != nil {
 		return err
 	}
 	l.mu.Lock()

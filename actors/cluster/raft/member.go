@@ -11,8 +11,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
-
-	"kith.example/actors/mutant"
 )
 
 // Message is a Raft message between members. The network may drop, delay or duplicate it.
@@ -49,8 +47,6 @@ type Config struct {
 	Send    func(group uint64, m *Message)
 	Changed func()      // called when Status.Term, Leader or Leading changes
 	Fail    func(error) // called when the member stops with ErrBehind, ErrRolledBack or a disk error
-
-	Mutant mutant.Switch // for tests
 }
 
 var (
@@ -118,7 +114,6 @@ type Status struct {
 // Start returns a member that resumes from the log and state machine in cfg. It returns ErrBehind if the
 // state machine is older than the start of the log.
 func Start(cfg Config) (*Member, error) {
-	cfg.Log.mutant = cfg.Mutant
 	m := &Member{
 		cfg: cfg, writes: make(chan struct{}, 1), applies: make(chan struct{}, 1),
 		status: Status{Applied: cfg.Applied}, proposed: map[uint64]*proposal{}, reads: newReadQueue(),
@@ -267,7 +262,7 @@ func (m *Member) noteLeader() {
 	}
 	m.status.Term = now.GetTerm()
 	m.status.Leader = now.Lead
-	m.status.Leading = m.cfg.Mutant.Is(mutant.LeadsEarly) && now.Lead == m.cfg.ID
+	m.status.Leading = false
 	m.failProposals()
 	m.cfg.Changed()
 	m.retryReadIndex()
@@ -302,12 +297,13 @@ func (m *Member) route(msg *pb.Message) {
 // could acknowledge a write that the leader's next command does not see. Appends and heartbeats are sent
 // immediately with a capped commit index; messages that only advance the commit index are deferred.
 func (m *Member) send(msg *pb.Message) {
-	switch kind, applied := msg.GetType(), m.status.Applied.Index; {
-	case kind != pb.MsgApp && kind != pb.MsgHeartbeat, msg.GetCommit() <= applied, m.cfg.Mutant.Is(mutant.FollowerAhead):
-	case kind == pb.MsgApp && len(msg.Entries) == 0:
-		m.deferred = append(slices.DeleteFunc(m.deferred, func(old *pb.Message) bool { return old.GetTo() == msg.GetTo() }), msg)
-		return
-	default:
+	kind := msg.GetType()
+	applied := m.status.Applied.Index
+	if (kind == pb.MsgApp || kind == pb.MsgHeartbeat) && msg.GetCommit() > applied {
+		if kind == pb.MsgApp && len(msg.Entries) == 0 {
+			m.deferred = append(slices.DeleteFunc(m.deferred, func(old *pb.Message) bool { return old.GetTo() == msg.GetTo() }), msg)
+			return
+		}
 		msg.Commit = &applied
 	}
 	m.cfg.Send(m.cfg.Group, msg)

@@ -8,8 +8,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
-
-	"kith.example/actors/mutant"
 )
 
 // ErrChanging is the result of a membership change proposed before the previous change was applied.
@@ -55,9 +53,6 @@ func (m *Member) ProposeRoleChange(term, id uint64, role Role, data []byte, done
 }
 
 func (m *Member) propose(p *proposal) {
-	if m.cfg.Mutant.Is(mutant.StaleTerm) {
-		p.term = m.status.Term
-	}
 	m.drain()
 	if !m.status.Leading || m.status.Term != p.term {
 		m.complete(p, ErrLost)

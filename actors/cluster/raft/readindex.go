@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 
 	"go.etcd.io/raft/v3"
-
-	"kith.example/actors/mutant"
 )
 
 // readQueue batches linearizable reads. One ReadIndex request serves all waiting readers; the
@@ -48,9 +46,6 @@ func (m *Member) ReadIndex(done func(sure bool)) {
 	switch {
 	case m.ended:
 		m.failReads()
-	case m.cfg.Mutant.Is(mutant.UnconfirmedRead):
-		m.completeReads(m.reads.waiting, true)
-		m.reads.waiting = nil
 	case m.reads.asking == nil:
 		m.requestReadIndex()
 	}

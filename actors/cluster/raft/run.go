@@ -8,8 +8,6 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
-
-	"kith.example/actors/mutant"
 )
 
 // Run calls Tick, Write and Apply as needed until ctx is done, and then stops the member.
@@ -64,9 +62,6 @@ func (m *Member) Write() bool {
 	m.mu.Lock()
 	defer m.unlock()
 	m.writing = 0
-	if m.cfg.Mutant.Is(mutant.NoQuorum) {
-		m.completeThrough(m.log.Last().Index)
-	}
 	return true
 }
 
@@ -108,7 +103,7 @@ func (m *Member) Apply() bool {
 			}
 		}
 	}
-	if trim.wanted > trim.synced && err == nil && !m.cfg.Mutant.Is(mutant.UnsyncedTrim) {
+	if trim.wanted > trim.synced && err == nil {
 		err = m.cfg.Machine.Sync()
 	}
 	m.finish(asked, err, "apply the Raft log")

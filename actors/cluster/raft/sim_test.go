@@ -12,9 +12,10 @@ import (
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/raft/rafttest"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
-	"kith.example/actors/mutant/mutanttest"
 	"kith.example/storage"
+	"kith.example/test/mutant"
+	"kith.example/test/mutant/mutanttest"
+	"kith.example/test/mutant/patches"
 )
 
 // A counterApp is a replicated counter. Like a host, its leader reads the count once and then proposes the next numbers
@@ -275,7 +276,7 @@ func TestMutants(t *testing.T) {
 			})
 		})
 	}
-	for _, id := range mutant.Raft() {
+	for _, id := range patches.Mutants("raft") {
 		detect(string(id), rafttest.Options{Mutant: id})
 	}
 	detect("empty-member-returns", rafttest.Options{EmptyReturns: true})

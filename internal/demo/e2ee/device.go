@@ -11,7 +11,6 @@ import (
 	"maunium.net/go/mautrix/crypto/goolm/account"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
 )
@@ -43,8 +42,6 @@ type Config struct {
 	Replace bool
 	// Now returns the current time. Default: time.Now.
 	Now func() time.Time
-	// Mutant activates a deliberate bug in tests.
-	Mutant mutant.Switch
 }
 
 // A Device holds the keys and chats of one device of a user.

@@ -194,9 +194,6 @@ func (d *Device) startSession(device peerDevice, prekey json.RawMessage) {
 }
 
 func (d *Device) encryptEvent(session olm.Session, e outgoing) ([]byte, error) {
-	if d.cfg.Mutant.Is("message-not-encrypted") && e.notifyTag != nil {
-		return encodeJSON(e.content), nil
-	}
 	messageType, body, err := session.Encrypt(encodeJSON(olmEvent{
 		Type: e.eventType, Content: encodeJSON(e.content),
 		Sender: matrixUser(d.user), Keys: signingKeys{d.signingKey()}, SenderDeviceKeys: json.RawMessage(d.keysJSON),

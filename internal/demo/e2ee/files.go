@@ -43,9 +43,6 @@ func (d *Device) Upload(ctx context.Context, file []byte) (ref string, key FileK
 	if err != nil {
 		return "", key, err
 	}
-	if d.cfg.Mutant.Is("file-not-encrypted") {
-		sealed = padded
-	}
 	if len(sealed) > maxFileBytes {
 		return "", key, errors.New("the encrypted file exceeds 256 MiB")
 	}

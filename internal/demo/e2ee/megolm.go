@@ -217,9 +217,6 @@ func (c *Conversation) encrypt(m *sentMessage) error {
 	if err != nil {
 		return err
 	}
-	if c.device.cfg.Mutant.Is("message-not-encrypted") {
-		ciphertext = encodeJSON(m.opening)
-	}
 	message := megolmMessage{megolmAlgorithm, string(ciphertext), c.outbound.ID().String(), c.device.curveKey(), c.device.Address()}
 	encrypted := &pb.Encrypted{Ciphertext: string(encodeJSON(message)), Roster: c.roster.Version, Commitment: m.commitment(), Quiet: m.quiet}
 	m.request = &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: &pb.Content{Type: &pb.Content_Encrypted{Encrypted: encrypted}}}

@@ -169,9 +169,6 @@ func (s *SecretChat) apply(sender peerDevice, p *payload) {
 			s.ttlSeconds = *p.Seconds
 		}
 	case "delete":
-		if s.device.cfg.Mutant.Is("deletion-ignored") {
-			return
-		}
 		s.deleteWhere(func(e *entry) bool { return slices.Contains(p.Targets, e.ID) })
 	case "clear", "close":
 		s.deleteWhere(func(*entry) bool { return true })
@@ -192,7 +189,7 @@ func (s *SecretChat) markRead(reader peerDevice, p *payload) {
 		e.read = true
 		ttl := time.Duration(e.TTLSeconds) * time.Second
 		covered := ttl < coveredBelow && (e.content.GetImage() != nil || e.content.GetVideo() != nil || e.content.GetAlbum() != nil)
-		if ttl > 0 && e.expires.IsZero() && (!covered || p.Type == "open" || s.device.cfg.Mutant.Is("timer-starts-early")) {
+		if ttl > 0 && e.expires.IsZero() && (!covered || p.Type == "open") {
 			e.expires = s.device.cfg.Now().Add(ttl)
 		}
 	}

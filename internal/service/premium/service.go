@@ -18,7 +18,6 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/invoke"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/tenancy"
 	"kith.example/gateway/httpapi"
@@ -48,8 +47,6 @@ type Deps struct {
 	Reconciler *reconciler.Reconciler
 	PublicURL  func(tenant string) string
 	Log        *slog.Logger
-	// Mutant activates a deliberate bug in tests.
-	Mutant mutant.Switch
 }
 
 // Service implements the gateway methods of Premium and Ads, the provider's webhook and the journal consumer
@@ -129,11 +126,7 @@ func (s *Service) serveWebhook(x *httpapi.Exchange) *httpapi.Problem {
 		if user == 0 {
 			return nil // The account can also sell other products.
 		}
-		current, err := op.refresh(user)
-		if s.Mutant.Is("billing-event-stored") && current.billing != nil {
-			current.billing.Plan = string(x.Body)
-			_, err = op.store(user, current.version, current.billing)
-		}
+		_, err = op.refresh(user)
 		return err
 	})
 	if err != nil {

@@ -116,10 +116,6 @@ func (rq *request) newPassword(way pb.Credential_Method, password, username stri
 		return nil, errPasswordBreached
 	}
 	c := &pb.Credential{Method: way, Name: rand.Text()}
-	if rq.Mutant.Is("password-not-hashed") {
-		c.Verifier = password
-		return challenge(c), nil
-	}
 	return challenge(c), rq.hash("", func() (err error) {
 		c.Verifier, err = argon2id.CreateHash(rq.peppered(password), hashParams)
 		return err

@@ -33,7 +33,6 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/invoke"
 	"kith.example/actors/limiter"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
@@ -79,8 +78,6 @@ type Deps struct {
 	Metrics   prometheus.Registerer
 	// Intrusions receives security events. It may be nil.
 	Intrusions *intrusion.Detector
-	// Mutant activates a deliberate bug in tests.
-	Mutant mutant.Switch
 }
 
 // A Tenant holds the settings of a tenant that uses the built-in sign-in.

@@ -39,9 +39,6 @@ func (rq *request) tokens(refresh *pb.Ticket, issuedAt, until int64, cookie bool
 	if cookie {
 		rq.SetCookie = rq.cookie(refresh.UserId, tokens.RefreshToken, cookieTTL)
 		tokens.RefreshToken = ""
-		if rq.Mutant.Is("cookie-sent-everywhere") {
-			rq.SetCookie.Path = "/"
-		}
 	}
 	return tokens, err
 }

@@ -32,7 +32,6 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/invoke"
 	"kith.example/actors/limiter"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/tenancy"
 	"kith.example/gateway/auth"
@@ -67,8 +66,6 @@ type Deps struct {
 	Reviewer func(entity.Tenant) *moderation.Reviewer
 	Steady   func() time.Time
 	Log      *slog.Logger
-	// Mutant activates a deliberate bug in tests.
-	Mutant mutant.Switch
 }
 
 // Service implements the Translations methods. It is safe for concurrent use.

@@ -192,9 +192,6 @@ func (v *request) runFlight(f *flight, k key, q translationInput, began time.Tim
 }
 
 func (v *request) callTranslator(q translationInput) (r result, err error) {
-	if v.Mutant.Is("user-sent-to-provider") {
-		q.Text = v.caller.User + ": " + q.Text
-	}
 	if err := processors.Translator.Admit(q); err != nil {
 		return r, err
 	}

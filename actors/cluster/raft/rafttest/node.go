@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/raft"
-	"kith.example/actors/mutant"
 	"kith.example/storage"
+	"kith.example/test/mutant"
 )
 
 // server is the state of a member that survives restarts.
@@ -135,6 +135,7 @@ func (n *Node) open() (err error) {
 	if n.machine, err = n.app.Start(n); err != nil {
 		return err
 	}
+	mutant.Activate(n.log, n.Mutant)
 	n.Member, err = raft.Start(raft.Config{
 		ID:       n.ID,
 		Log:      n.log,
@@ -142,7 +143,6 @@ func (n *Node) open() (err error) {
 		Applied:  applied,
 		Voters:   members.Voters,
 		Learners: members.Learners,
-		Mutant:   mutant.Activate(n.Mutant),
 		Send:     func(_ uint64, m *raft.Message) { n.send(m) },
 		Changed:  func() { n.After(0, n.changed) },
 		Fail:     func(err error) { n.After(0, func() { n.failed(err) }) },

@@ -25,8 +25,8 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/raft"
-	"kith.example/actors/mutant"
 	"kith.example/storage"
+	"kith.example/test/mutant"
 )
 
 // Members lists the IDs of a group's voters and learners.

@@ -8,7 +8,6 @@ import (
 
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -284,9 +283,7 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 
 func closeAnswer(tx *entity.Tx, question, answer uint64) {
 	key := pb.OpenAnswerKey{Seq: question}
-	if !tx.Mutant(mutant.AnswerEndsTwice) {
-		openAnswers.Delete(tx, key)
-	}
+	openAnswers.Delete(tx, key)
 	forget(tx, question)
 	tx.CancelTimer(key.AppendTo(nil), &pb.RetryStalledRequest{})
 	tx.EmitAnonymous(&pb.AnswerEnded{Question: question, Answer: answer})

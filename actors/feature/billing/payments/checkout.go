@@ -40,10 +40,6 @@ func begin(tx *entity.Tx, req *pb.BeginPaymentRequest) (*pb.BeginPaymentResponse
 		return nil, err
 	}
 	info, err := acceptOrderInfo(invoice, req.OrderInfo)
-	if tx.Mutant("card-number-accepted") {
-		info = req.OrderInfo
-		err = nil
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
 )
@@ -73,7 +72,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 		item.Arrived = t.Arrived
 	}
 	// Only a seat for an upcoming date reveals the address.
-	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.QueryMutant(v, mutant.AddressForAll)
+	seated := item.Mine.GetState() == pb.Attendance_GOING
 	if item.Organises || item.HasAddress && seated && d.isUpcoming(v) && g.mayAttend(v, reader) && mayReceiveAddress(v, post.By) {
 		item.Address = address
 	}

@@ -8,7 +8,6 @@ import (
 
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 )
 
@@ -125,13 +124,17 @@ func (d date) decide(tx *entity.Tx, old *pb.MeetupAnswer, req *pb.AnswerMeetupRe
 		row.State = was
 		row.Ticket = old.Ticket
 		row.Arrived = old.Arrived
-	case req.State != pb.Attendance_GOING, t.Waiting == 0 && d.hasRoom(t, 1+req.Guests):
-	case t.Waiting == 0 && t.Going == d.of.Seats && tx.Mutant(mutant.SeatTwice):
-	case t.Waiting >= maxWaiting:
-		return nil, errWaitlistFull.With(maxWaiting)
-	default:
-		row.State = pb.Attendance_WAITING
+		return row, nil
 	}
+	needsSeat := req.State == pb.Attendance_GOING
+	seatIsFree := t.Waiting == 0 && d.hasRoom(t, 1+req.Guests)
+	if !needsSeat || seatIsFree {
+		return row, nil
+	}
+	if t.Waiting >= maxWaiting {
+		return nil, errWaitlistFull.With(maxWaiting)
+	}
+	row.State = pb.Attendance_WAITING
 	return row, nil
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
 	"kith.example/actors/user"
@@ -190,9 +189,6 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 	reader := conversation.NewReader(v, v.Person(req.UserId))
 	post := v.Event(req.Seq)
 	me := reader.Member()
-	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
-		return &pb.PostAccessResponse{Reads: true, Member: true}, nil
-	}
 	if post == nil || !reader.CanOpen(post) {
 		return &pb.PostAccessResponse{}, nil
 	}

@@ -8,7 +8,6 @@ import (
 
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
 )
@@ -106,9 +105,6 @@ func ack(tx *entity.Tx, req *pb.AckEncryptedRequest) (*pb.AckEncryptedResponse, 
 // deliveredThrough returns the seq up to which every device has stored the messages. It stops early once that
 // is at most floor. A member without devices counts as one device, so messages wait for their next one.
 func deliveredThrough(tx *entity.Tx, floor uint64) uint64 {
-	if entity.QueryMutant(tx, mutant.CiphertextLost) {
-		return tx.Head().Seq
-	}
 	through := uint64(math.MaxUint64)
 	for _, number := range rosterNumbers(tx) {
 		row, _ := deliveries.Get(tx, pb.DeliveryStateKey{User: number})

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/actors/trust"
@@ -137,8 +136,6 @@ func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 	switch own, _ := tx.Policy().Areas.(*geo.Map); {
 	case !ok:
 		return 0, entity.ErrFieldInvalid.With("cell", fmt.Sprintf("must be an H3 cell of resolution %d to %d", geo.Coarsest, geo.Finest))
-	case tx.Mutant(mutant.CellShown):
-		return cell, nil
 	case own != nil:
 		return own.PublicArea(cell), nil
 	}
@@ -185,9 +182,6 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 // nextTick returns when to publish a move. The schedule depends only on the user and the two areas, so it
 // hides the actual time of the move. A per-user phase staggers the updates.
 func nextTick(tx *entity.Tx, from, to geo.Area) time.Time {
-	if tx.Mutant(mutant.MoveShownAtOnce) {
-		return tx.Now()
-	}
 	every := int64(tickInterval/time.Second) << (geo.Finest - min(from.Res(), to.Res()))
 	phase := int64(tx.Self().ID) % every
 	return time.Unix((tx.Now().Unix()-phase)/every*every+every+phase, 0)

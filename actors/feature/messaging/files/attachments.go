@@ -8,7 +8,6 @@ import (
 
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
-	"kith.example/actors/mutant"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
 )
@@ -101,7 +100,7 @@ func userOf(v entity.Viewer, number uint64) entity.Ref {
 
 func detach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 	attached.Delete(tx, pb.MessageFilesKey{Seq: seq})
-	if !row.Closed && !tx.Mutant(mutant.FileKept) {
+	if !row.Closed {
 		tellOwners(tx, row, true)
 	}
 	if row.Until != 0 {

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"kith.example/actors/mutant"
+	"kith.example/test/mutant"
 )
 
 const seedFile = "testdata/seeds.json"
@@ -29,7 +29,7 @@ var (
 func Require(t *testing.T) {
 	t.Helper()
 	if !mutant.Enabled {
-		t.Skip("needs mutants: run with -tags mutants")
+		t.Skip("needs mutants: run with make unit MUTANTS=1")
 	}
 }
 
