@@ -40,9 +40,6 @@ var levels = map[string]int{
 	"cmd":      7, "bench": 7, "test": 7, "servers": 7,
 }
 
-// upwardImports lists the exceptions to that rule, by package. Do not add to it.
-var upwardImports = map[string]string{"actors/sim": "internal/export"}
-
 const (
 	kernel = "actors/entity actors/pb actors/policy actors/limiter "
 	// customServer is what a server with its own features may import, besides its own packages.
@@ -81,8 +78,10 @@ var imports = map[string]string{
 	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring",
 }
 
-// isTestHelper reports whether a package exists only for tests, such as entitytest.
-func isTestHelper(pkg string) bool { return strings.HasSuffix(pkg, "test") && pkg != "loadtest" }
+// isTestHelper reports whether a package exists only for tests, such as test/sim or servertest.
+func isTestHelper(pkg string) bool {
+	return strings.HasPrefix(pkg, "test/") || strings.HasSuffix(pkg, "test") && pkg != "loadtest"
+}
 
 func isDemo(pkg string) bool { return strings.HasPrefix(pkg+"/", "internal/demo/") }
 
@@ -226,7 +225,7 @@ func (c *checker) checkImports() {
 			c.say(i.Pos(), "%s may need libolm or SQLite", pkg)
 		case ours && strings.HasPrefix(pkg, "sdk/go"):
 			c.say(i.Pos(), "%s is another module, with a second set of API types; use gateway/client", pkg)
-		case !ours || isTestHelper(dir) || upwardImports[dir] == pkg:
+		case !ours || isTestHelper(dir):
 		case isTestHelper(pkg):
 			c.say(i.Pos(), "only tests may import %s", pkg)
 		case slices.Contains(allowed, pkg) || slices.Contains(allowed, layer(pkg)):
@@ -444,9 +443,10 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"no gateway knows the host", "gateway/socket/x.go", doc + `import "kith/actors/host"`, []string{"may not import actors/host"}},
 		{"no gateway knows the host even below", "gateway/httpapi/deep/x.go", doc + `import "kith/actors/host"`, []string{"may not import actors/host"}},
 		{"storage does not know the kernel", "storage/x.go", doc + `import "kith/actors/entity"`, []string{"higher level"}},
-		{"only tests use test helpers", "internal/server/x.go", doc + `import "kith/actors/entity/entitytest"`, []string{"only tests"}},
 		{"no service decrypts", "internal/service/x/x.go", doc + `import "kith/internal/demo/e2ee"`, []string{"never decrypts"}},
 		{"no service uses a fake", "internal/service/x/x.go", doc + `import "kith/internal/demo/fakemodel"`, []string{"only the CLI"}},
+		{"only tests use test helpers", "internal/server/x.go", doc + `import "kith/storage/objects/objectstest"`, []string{"only tests"}},
+		{"no program has a mutant", "cmd/kith/x.go", doc + `import "kith/test/mutant"`, []string{"only tests"}},
 		{"another name for an import changes nothing", "gateway/wire/x.go", doc + `import wire "kith/actors/host"`,
 			[]string{"may not import actors/host"}},
 		{"a folder without a level", "util/x.go", doc, []string{"folder util has no level"}},

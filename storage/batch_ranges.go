@@ -11,7 +11,7 @@ import (
 // Range tombstones are cheap to write but slow down reads. After each new one, the next reader must sort
 // all range tombstones in the memtable, which takes 5 ms for 1,000, 18 ms for 10,000 and 47 ms for 20,000.
 // Every conversation deletes several ranges a day, so small ranges are converted to point deletions, at 2
-// µs per row. Without this, the soak test in actors/sim spent two thirds of its time sorting tombstones.
+// µs per row. Without this, the soak test in test/sim spent two thirds of its time sorting tombstones.
 
 // maxPointDeletes limits the point deletions generated per group to a few milliseconds of work. Larger
 // ranges use a range tombstone. They are rare, because all their rows must have been written first.

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/cluster/raft"
-	"kith.example/actors/cluster/raft/rafttest"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
-	"kith.example/actors/sim"
+	"kith.example/test/rafttest"
+	"kith.example/test/sim"
 )
 
 // A simNode is a single-threaded version of group. Its machine, router, publisher and proposer are real. Tasks and

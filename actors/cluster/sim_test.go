@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"kith.example/actors/cluster/raft"
-	"kith.example/actors/cluster/raft/rafttest"
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/sim"
 	"kith.example/storage"
 	"kith.example/test/mutant"
 	"kith.example/test/mutant/mutanttest"
+	"kith.example/test/rafttest"
+	"kith.example/test/sim"
 )
 
 var steps = flag.Int("steps", 3000, "how much happens in one simulation")

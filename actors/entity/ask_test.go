@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/storage/kv"
+	. "kith.example/test/entitytest"
 )
 
 func TestAsk_DamagedEntityReturnsError(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
+	. "kith.example/test/entitytest"
 )
 
 // BenchmarkStep measures one message: a Step that emits a history event and records its request ID. Each Step's writes

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/storage/kv"
+	. "kith.example/test/entitytest"
 )
 
 // Each message writes only its event row. Deduplication adds one row per 64 messages.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // request runs acts as the given caller, with a request ID.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // loopback is an entity.Stores with a single store, so that each round trip is one batch.

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/storage/kv"
+	. "kith.example/test/entitytest"
 )
 
 // The tables of the kernel, by the numbers in kernel.proto.

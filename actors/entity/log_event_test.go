@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
 	"kith.example/storage/kv"
+	. "kith.example/test/entitytest"
 )
 
 // The format of an event row must never change, because existing stores use it.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
+	. "kith.example/test/entitytest"
 )
 
 // allow lets ann read ranges of the log. Each pair in spans is a first and a last seq. A last seq of 0 means that the

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	. "kith.example/test/entitytest"
+	"kith.example/test/sim"
 )
 
 func TestEvent_MarshalRoundTrips(t *testing.T) {

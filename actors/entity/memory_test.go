@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // A command must read the same values from a table as from a map that models it, whether the rows are stored, pending,

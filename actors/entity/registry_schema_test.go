@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
+	. "kith.example/test/entitytest"
 )
 
 // field declares a field of a sample message.

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
+	. "kith.example/test/entitytest"
 )
 
 func TestNewCall_AddressesEntityFromRequest(t *testing.T) {

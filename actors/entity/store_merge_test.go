@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/entity/entitytest"
+	"kith.example/test/entitytest"
 )
 
 func TestMergeStores_KeepsOnlyUnhandledEvents(t *testing.T) {

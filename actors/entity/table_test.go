@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 func TestTable_DetectsModifiedFrozenRow(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
+	. "kith.example/test/entitytest"
 )
 
 // receive delivers a tell.

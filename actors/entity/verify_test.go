@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
 	"kith.example/storage/kv"
+	. "kith.example/test/entitytest"
 )
 
 // recount is a verification hook that reports negative counts.

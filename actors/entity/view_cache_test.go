@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // A query must see every stored row, wherever the prefetched range begins and ends.

@@ -383,7 +383,7 @@
 //
 //	actors/conversation                 visibility rules, rights, and tables that features share
 //	actors/user                         privacy rules, and shared tables of a user
-//	actors/sim                          the oracle's independent model of those rules
+//	test/sim                            the oracle's independent model of those rules
 //	test                                a deliberate bug for the simulation to find; see CONTRIBUTING.md
 //	the features notices and push       notification reasons and texts
 //	the features files and reports      access to files outside messages; abuse reports

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
+	. "kith.example/test/entitytest"
 )
 
 // doOn submits acts to a counter from the given device. The result is appended to n.heard.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 func TestPassivation_EvictsLeastRecentlyUsed(t *testing.T) {

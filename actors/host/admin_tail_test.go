@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // watch calls Tail, and returns the events after the given commit, each formatted as "counter/seq".

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/limiter"
+	. "kith.example/test/entitytest"
 )
 
 // admits submits a command whose method has the given pace, and reports whether it was queued. Each counter has its own

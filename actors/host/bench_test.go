@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // discardStore discards all writes, so that benchmarks measure only the host.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // wantTime emits an event and checks its timestamp.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // fakeConsumer handles events and answers external asks when the test tells it to.

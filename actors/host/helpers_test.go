@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
+	. "kith.example/test/entitytest"
 )
 
 // A node is a Core that the test drives step by step on one goroutine. It also acts as the Core's scheduler, clock and

@@ -17,8 +17,8 @@ import (
 	"go.uber.org/goleak"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
+	. "kith.example/test/entitytest"
 )
 
 // hostFixture is a running Host with its store and listener.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
+	. "kith.example/test/entitytest"
 )
 
 var kilobyte = strings.Repeat("x", 1<<10)

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
+	. "kith.example/test/entitytest"
 )
 
 // pacedNode returns a node that throttles Counters.Do to one call per caller every three seconds.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
+	. "kith.example/test/entitytest"
 )
 
 func TestTimeBudget_ChargesSlowStepsImmediately(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // flooded returns a node on which one caller has sent tells to ten counters. Only two of the tells may run at a time.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // asks submits a query as a user. The result is appended to n.heard.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
 	"kith.example/actors/tenancy"
+	. "kith.example/test/entitytest"
 )
 
 // setRecoveryWindow changes acme's policy without a restart.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
 	"kith.example/actors/policy"
+	. "kith.example/test/entitytest"
 )
 
 // dueTable is the number, in kernel.proto, of the table that indexes a shard's timers.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
-	. "kith.example/actors/entity/entitytest"
+	. "kith.example/test/entitytest"
 )
 
 // newMixedNode returns a node in a cluster of contract 0, in which every method counts as new. upgrade ends that.

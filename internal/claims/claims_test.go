@@ -12,9 +12,9 @@ import (
 	"unicode"
 
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
 	"kith.example/internal/claims"
 	_ "kith.example/internal/intrusion" // Declares a policy key that a claim requires.
+	"kith.example/test/sim"
 )
 
 // missingClaims is the number of claims that lack a feature or a proof. Never raise it.

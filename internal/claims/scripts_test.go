@@ -20,10 +20,10 @@ import (
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
 	"kith.example/internal/claims"
 	"kith.example/internal/claims/claimstest"
 	"kith.example/internal/export"
+	"kith.example/test/sim"
 )
 
 // TestScripts runs testdata/ID.txt for each tested claim, after testdata/setup/users.txt.

@@ -21,8 +21,8 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
 	"kith.example/internal/export"
+	"kith.example/test/sim"
 )
 
 // testServer is a simulated server whose users exchange messages.

@@ -8,7 +8,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 func (s *server) declareAge(id, date string) (c entity.Caller, refused bool) {

@@ -7,7 +7,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // reportItem reports an item, and returns the open cases.

@@ -10,7 +10,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // albumFixture is a tribeFixture with a public, shared album, created by the second member.

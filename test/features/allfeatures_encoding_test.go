@@ -8,7 +8,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 func TestAllFeatures_CallsSurviveForwardingToAnotherNode(t *testing.T) {

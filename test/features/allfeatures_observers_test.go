@@ -16,8 +16,8 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
 	"kith.example/actors/user"
+	"kith.example/test/sim"
 )
 
 // A .seen file also declares which other users can observe the effects of a user's command. Every request field of such

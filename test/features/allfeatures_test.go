@@ -11,7 +11,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 func TestAllFeatures_MatchTheirDeclarations(t *testing.T) {

@@ -1,6 +1,6 @@
 package features_test
 
-import "kith.example/actors/sim"
+import "kith.example/test/sim"
 
 // threadExceptions lists every intended difference between a message in a group and a reply in one of its threads.
 // TestScripts fails on any other. docs/chats.md describes those that users can notice.

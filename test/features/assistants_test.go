@@ -9,7 +9,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 const assistant = entity.AssistantPrefix + "ask"

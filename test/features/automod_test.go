@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
+	"kith.example/test/featuretest"
 )
 
 var ircLogs = flag.String("irc", "", "a directory with logs of #ubuntu from the irc-disentanglement corpus, for TestAutomod_IRCLogs")

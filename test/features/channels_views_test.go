@@ -10,7 +10,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // A channelFixture is a channel of alice with some subscribers.

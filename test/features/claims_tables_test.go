@@ -19,7 +19,7 @@ import (
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // scriptDirective matches the first line and the input of a script's directive.

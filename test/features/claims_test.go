@@ -11,8 +11,8 @@ import (
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
 	"kith.example/internal/claims/claimstest"
+	"kith.example/test/sim"
 )
 
 var retentionDays = flag.Int("retention-days", 370, "how many days TestClaims_Retention simulates")

@@ -5,9 +5,9 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
+	"kith.example/test/featuretest"
 )
 
 // A feature that imports data in several requests asks for the consent in each of them, and

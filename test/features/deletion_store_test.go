@@ -9,9 +9,9 @@ import (
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
+	"kith.example/test/featuretest"
 )
 
 func (s *server) wantErased(texts ...string) {

@@ -8,7 +8,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 func storeOfChat(id uint64) int { return sim.StoreOf(entity.Conversation(1, id).Shard()) }

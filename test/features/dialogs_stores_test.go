@@ -11,11 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
 	"kith.example/actors/user"
+	"kith.example/test/featuretest"
+	"kith.example/test/sim"
 )
 
 // A partnerChat is a conversation with another member who can write to it.

@@ -9,7 +9,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // TestDirects_BlockLooksLikeSilence makes the same calls on two servers, where bob has blocked either ann or another

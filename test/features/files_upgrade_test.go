@@ -8,9 +8,9 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
 	"kith.example/actors/feature/messaging/files"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
+	"kith.example/test/featuretest"
 )
 
 // oldFiles writes rows in the stored format in which uploads do not count toward the tenant's quota: a user's

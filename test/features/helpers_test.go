@@ -17,8 +17,8 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
+	"kith.example/test/featuretest"
 )
 
 // featureDir contains one folder per area, and in it one per feature, with its scripts and its .seen file.

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
+	"kith.example/test/featuretest"
 )
 
 // An inlineFixture has a group of Ann and Bob, and two inline bots that Bob has allowed.

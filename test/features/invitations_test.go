@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
+	"kith.example/test/featuretest"
 )
 
 func TestInvitations_ErasureForgetsWhoInvitedWhom(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // gamesFeature declares two content types. Clients can send "dice" with the value 6. Only the feature can send "prize",

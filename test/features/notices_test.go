@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // These tests follow each notice from its cause to the push notification on bob's phone.

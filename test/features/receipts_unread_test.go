@@ -9,8 +9,8 @@ import (
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
+	"kith.example/test/featuretest"
 )
 
 // dropOnRevokeFeature can delete messages anywhere in a log when a message is revoked. Timers do this only

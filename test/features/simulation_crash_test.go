@@ -10,9 +10,9 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/sim"
 	"kith.example/test/mutant/mutanttest"
 	"kith.example/test/mutant/patches"
+	"kith.example/test/sim"
 )
 
 var (

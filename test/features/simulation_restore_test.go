@@ -14,12 +14,12 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/sim"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
 	kithserver "kith.example/internal/server"
 	"kith.example/internal/server/servertest"
 	"kith.example/storage"
+	"kith.example/test/sim"
 )
 
 // storeSecret is not zero, as in a real store, so that a command that omits it derives wrong IDs.

@@ -9,7 +9,7 @@ import (
 
 	"kith.example/actors/feature"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // month is the recovery window of the default policy, in days. It is longer than every other

@@ -8,7 +8,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // These are the tables of actors/conversation and actors/user that the test damages.

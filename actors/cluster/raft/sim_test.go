@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/raft"
-	"kith.example/actors/cluster/raft/rafttest"
 	"kith.example/actors/entity"
 	"kith.example/storage"
 	"kith.example/test/mutant"
 	"kith.example/test/mutant/mutanttest"
 	"kith.example/test/mutant/patches"
+	"kith.example/test/rafttest"
 )
 
 // A counterApp is a replicated counter. Like a host, its leader reads the count once and then proposes the next numbers

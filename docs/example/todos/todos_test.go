@@ -6,8 +6,8 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
-	"kith.example/actors/sim"
 	"kith.example/docs/example/todos"
+	"kith.example/test/sim"
 )
 
 // all contains the features of the example server.

@@ -24,12 +24,12 @@ import (
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
 	"kith.example/actors/tenancy"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/outbound"
 	"kith.example/internal/service/webhooks"
+	"kith.example/test/sim"
 )
 
 // TestMain makes password hashes and proofs of work cheap. Tests of a whole server use the real parameters.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/featuretest"
 	"kith.example/actors/pb"
+	"kith.example/test/featuretest"
 )
 
 // Scripts have no index, so they do not cover the prefetching of indexed posts and comments.

@@ -8,15 +8,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/entity/entitytest"
 	"kith.example/actors/pb"
+	"kith.example/test/entitytest"
 )
 
 // The requests of package entitytest are recursive, and have no (user_text) options.
 func TestText_UnclassifiedFieldPreventsStart(t *testing.T) {
 	_, err := entity.NewIn(entitytest.Package, entitytest.Feature(), Feature)
 	got := fmt.Sprint(err)
-	want := "Counters.Do: the field " + entitytest.Package + ".Rewrite.text in actors/entity/entitytest/counters.proto " +
+	want := "Counters.Do: the field " + entitytest.Package + ".Rewrite.text in test/entitytest/counters.proto " +
 		"is not classified for the pre-send check; write [(kith.v1.user_text) = SHARED]"
 	if strings.Count(got, want) != 1 || strings.Contains(got, "_id in ") {
 		t.Errorf("NewIn = %s\nwant no ID fields, and once: %s", got, want)

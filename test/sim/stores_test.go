@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"kith.example/actors/entity"
-	"kith.example/actors/entity/entitytest"
+	"kith.example/test/entitytest"
 )
 
 // registryWith returns the Counters feature with a hook that runs before Counters.Redo.

@@ -13,7 +13,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
-	"kith.example/actors/sim"
+	"kith.example/test/sim"
 )
 
 // A Server is an in-memory server with a simulated clock. Each call takes one second, and its
