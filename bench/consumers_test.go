@@ -66,9 +66,9 @@ func (c *noopConsumer) Handle(_ entity.JournalEntry, done func(error)) {
 // Run it with -benchtime 1000000x.
 func BenchmarkPast(b *testing.B) {
 	m := newDialogUser(b)
-	m.all(b.N/dialogsOfOne+1, func(i, n int) (string, string, entity.Message) {
+	m.all(b.N/dialogsOfOne+1, func(i, n int) (string, string, proto.Message) {
 		return fmt.Sprint("friend", i), "Messages.Send", &pb.SendRequest{ConversationId: m.ids[i], Content: said}
-	}, func(int, entity.Message) {})
+	}, func(int, proto.Message) {})
 	const calls = 500
 	took := func() (median, slow float64) {
 		var all []float64

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
@@ -46,16 +48,16 @@ func newDialogUser(b testing.TB) *dialogUser {
 	})
 	m.t, _ = m.host.Tenant(tenant)
 	m.ids = make([]uint64, dialogsOfOne)
-	m.all(1, func(i, _ int) (string, string, entity.Message) {
+	m.all(1, func(i, _ int) (string, string, proto.Message) {
 		return fmt.Sprint("friend", i), "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}
-	}, func(i int, reply entity.Message) { m.ids[i] = reply.(*pb.OpenDirectResponse).ConversationId })
-	m.all(1, func(i, _ int) (string, string, entity.Message) {
+	}, func(i int, reply proto.Message) { m.ids[i] = reply.(*pb.OpenDirectResponse).ConversationId })
+	m.all(1, func(i, _ int) (string, string, proto.Message) {
 		return "ann", "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: m.ids[i]}
-	}, func(int, entity.Message) {})
+	}, func(int, proto.Message) {})
 	text := pb.TextContent(strings.Repeat("what people say ", 8))
-	m.all(messagesInEach, func(i, n int) (string, string, entity.Message) {
+	m.all(messagesInEach, func(i, n int) (string, string, proto.Message) {
 		return fmt.Sprint("friend", i), "Messages.Send", &pb.SendRequest{ConversationId: m.ids[i], RequestId: fmt.Sprint(n), Content: text}
-	}, func(int, entity.Message) {})
+	}, func(int, proto.Message) {})
 	return m
 }
 
@@ -71,7 +73,7 @@ func (m *dialogUser) start(consumers map[string]host.Consumer) {
 }
 
 // all makes the given number of calls for each dialog, all of them concurrently.
-func (m *dialogUser) all(times int, call func(dialog, n int) (user, method string, req entity.Message), done func(int, entity.Message)) {
+func (m *dialogUser) all(times int, call func(dialog, n int) (user, method string, req proto.Message), done func(int, proto.Message)) {
 	for n := range times {
 		var wave sync.WaitGroup
 		for i := range dialogsOfOne {
@@ -83,14 +85,14 @@ func (m *dialogUser) all(times int, call func(dialog, n int) (user, method strin
 					m.b.Error(r.Err)
 					return
 				}
-				done(i, r.Reply.(entity.Message))
+				done(i, r.Reply)
 			})
 		}
 		wave.Wait()
 	}
 }
 
-func (m *dialogUser) submit(user, method string, req entity.Message, done func(entity.Result)) {
+func (m *dialogUser) submit(user, method string, req proto.Message, done func(entity.Result)) {
 	caller := entity.UserCaller(m.t, user, "phone")
 	call, refusal := m.reg.NewCall(m.reg.ByName(method), caller, req)
 	if refusal != nil {
@@ -100,7 +102,7 @@ func (m *dialogUser) submit(user, method string, req entity.Message, done func(e
 }
 
 // call makes a call as ann and waits for the reply.
-func (m *dialogUser) call(method string, req entity.Message) entity.Message {
+func (m *dialogUser) call(method string, req proto.Message) proto.Message {
 	answered := make(chan entity.Result, 1)
 	m.submit("ann", method, req, func(r entity.Result) { answered <- r })
 	r := <-answered
@@ -110,7 +112,7 @@ func (m *dialogUser) call(method string, req entity.Message) entity.Message {
 	if m.paid != nil {
 		m.paid(r)
 	}
-	return r.Reply.(entity.Message)
+	return r.Reply
 }
 
 // list reads all pages of the dialog list.

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
 	"kith.example/actors/host"
@@ -117,7 +119,7 @@ func (s *benchServer) moveToGroup(p *simclient.Conversation) {
 }
 
 // command runs a command, and returns its entity.
-func (s *benchServer) command(caller entity.Caller, req entity.Message) entity.Ref {
+func (s *benchServer) command(caller entity.Caller, req proto.Message) entity.Ref {
 	call, refused := s.hub.Registry.NewInternalCall(caller, req)
 	if refused != nil {
 		s.b.Fatal(refused)

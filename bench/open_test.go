@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/entity"
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 )
 
@@ -18,9 +19,9 @@ func BenchmarkOpen(b *testing.B) {
 	for round := range b.N {
 		m.rest()
 		before := cpuOf(b, syscall.RUSAGE_SELF)
-		m.all(1, func(i, _ int) (string, string, entity.Message) {
+		m.all(1, func(i, _ int) (string, string, proto.Message) {
 			return fmt.Sprint("friend", i), "Directs.Open", &pb.OpenDirectRequest{UserId: fmt.Sprintf("other%d-%d", round, i)}
-		}, func(int, entity.Message) {})
+		}, func(int, proto.Message) {})
 		m.rest()
 		used += cpuOf(b, syscall.RUSAGE_SELF) - before
 	}

@@ -5,7 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"kith.example/actors/entity"
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/simclient"
@@ -162,7 +163,7 @@ func (a *activity) churnTask() periodicTask {
 // browsingTasks returns the tasks for read receipts, typing indicators and history requests.
 func (a *activity) browsingTasks() []periodicTask {
 	memberships := a.users()
-	calling := func(perMessage float64, prefix, row, method string, request func(id, seq uint64) entity.Message) periodicTask {
+	calling := func(perMessage float64, prefix, row, method string, request func(id, seq uint64) proto.Message) periodicTask {
 		times := a.histogramFor(prefix, row)
 		return periodicTask{rate: perMessage * float64(a.plan.Rate), do: func(due int64) {
 			if p, found := a.pickUser(memberships, nil); found {
@@ -173,13 +174,13 @@ func (a *activity) browsingTasks() []periodicTask {
 		}}
 	}
 	return []periodicTask{
-		calling(a.plan.Reads, "read_", "read receipt latency", "Receipts.MarkRead", func(id, seq uint64) entity.Message {
+		calling(a.plan.Reads, "read_", "read receipt latency", "Receipts.MarkRead", func(id, seq uint64) proto.Message {
 			return &pb.MarkReadRequest{ConversationId: id, Seq: seq}
 		}),
-		calling(a.plan.Typing, "typing_", "typing latency", "Typing.Type", func(id, _ uint64) entity.Message {
+		calling(a.plan.Typing, "typing_", "typing latency", "Typing.Type", func(id, _ uint64) proto.Message {
 			return &pb.TypeRequest{ConversationId: id}
 		}),
-		calling(a.plan.History, "history_", "history latency", "Messages.History", func(id, _ uint64) entity.Message {
+		calling(a.plan.History, "history_", "history latency", "Messages.History", func(id, _ uint64) proto.Message {
 			return &pb.HistoryRequest{ConversationId: id, Limit: historyPage}
 		}),
 	}

@@ -73,7 +73,7 @@ func encodeResult(out *pb.PeerOutcome, r entity.Result) (err error) {
 	if r.Err != nil {
 		out.Error = r.Err.Proto()
 	} else if r.Reply != nil {
-		out.Reply, err = r.Reply.(entity.Message).MarshalVT()
+		out.Reply, err = entity.Marshal(r.Reply)
 	}
 	return err
 }
@@ -138,7 +138,7 @@ func decodeReply(r *entity.Result, m *entity.Method, out *pb.PeerOutcome) {
 		return
 	}
 	r.Reply = m.NewReply()
-	if r.Reply.(entity.Message).UnmarshalVT(out.Reply) != nil {
+	if entity.Unmarshal(out.Reply, r.Reply) != nil {
 		r.Reply = nil
 		r.Err = errLeaderReplyUnreadable
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
@@ -158,7 +160,7 @@ func (t *term) syncTenants() error {
 	var changed pb.ListTenantsResponse
 	err := t.invokeSet(ctx, entity.TenantRegistry.Shard(), changedTenantsRPC, h.TenantState().Version, &encoded)
 	if err == nil {
-		err = changed.UnmarshalVT(encoded)
+		err = proto.Unmarshal(encoded, &changed)
 	}
 	if err != nil || len(changed.Tenants) == 0 {
 		return err
@@ -178,5 +180,5 @@ func (n *Node) changedTenants(after uint64) ([]byte, error) {
 	if err = errors.Join(err, view.Close()); err != nil {
 		return nil, err
 	}
-	return changed.MarshalVT()
+	return proto.Marshal(&changed)
 }

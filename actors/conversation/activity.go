@@ -3,6 +3,8 @@ package conversation
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -69,7 +71,7 @@ func recordJoin(tx *entity.Tx, seq uint64, how pb.Admission_How, users []string)
 
 // recordExit records the activity for a member's last event. As with joins, there is none in channels and
 // large groups.
-func recordExit(tx *entity.Tx, seq uint64, event entity.Message) {
+func recordExit(tx *entity.Tx, seq uint64, event proto.Message) {
 	if Of(tx).Large {
 		return
 	}

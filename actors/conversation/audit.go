@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -128,7 +130,7 @@ func AuditReply(tx *entity.Tx, act *pb.AdminLogEntry) {
 	root := tx.Event(act.Seq)
 	switch {
 	case OriginalsRetention(tx) != 0 && isMessage(root) && outlivesEntry(tx, root, root.Body.(*pb.MessageSent)): // A reply expires with its root.
-		AuditFromChild(tx, act.CloneVT())
+		AuditFromChild(tx, proto.CloneOf(act))
 	case act.What == pb.AdminLogEntry_DELETED && act.UserId != tx.Caller().User:
 		AuditFromChild(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_COMMENT_DELETED, UserId: act.UserId, Seq: act.Seq})
 	}
@@ -200,7 +202,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLog
 		if looked > adminLogBatch || len(page) == limit {
 			return page, entity.Cursor(before)
 		}
-		act := row.Act.CloneVT()
+		act := proto.CloneOf(row.Act)
 		act.By = Name(v, row.By)
 		if act.What == pb.AdminLogEntry_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
 			act.By = act.UserId // The joining user may not have had a member number yet.

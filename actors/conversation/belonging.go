@@ -3,6 +3,8 @@ package conversation
 import (
 	"iter"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -20,7 +22,7 @@ func ChatOf(v entity.Viewer) uint64 {
 }
 
 // TellChat sends a command to the conversation that ChatOf returns.
-func TellChat(tx *entity.Tx, req entity.Message) {
+func TellChat(tx *entity.Tx, req proto.Message) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, ChatOf(tx)), req)
 }
 

@@ -10,6 +10,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -161,8 +163,8 @@ func ValidateDraft(v entity.Viewer, text string, entities []*pb.TextEntity) erro
 
 // validateSize limits the size of m both as protobuf and as JSON. A dialog and its latest messages must
 // fit in one frame, so a single oversized message would block sync for every recipient.
-func validateSize(m entity.Message, most int) error {
-	size := m.SizeVT()
+func validateSize(m proto.Message, most int) error {
+	size := entity.Size(m)
 	switch escaped := most + most/2; {
 	case size > most:
 		return errMessageTooLarge.With(most)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -15,7 +17,7 @@ import (
 
 // InitDirect adds both users to a new direct conversation and emits the event said. side is the initial
 // side of other. If asks is set, other's activity stays hidden until they accept the message request.
-func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, asks bool) error {
+func InitDirect(tx *entity.Tx, said proto.Message, me, other string, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
 	if err := activateMember(tx, info, me, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err

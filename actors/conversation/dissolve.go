@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -80,7 +82,7 @@ func ScrubDetails(tx *entity.Tx, from, through uint64) uint64 {
 	}
 	through = min(through, from+scrubBatch-1)
 	var seqs []uint64
-	var bodies []entity.Message
+	var bodies []proto.Message
 	tx.Events(from, through, false, func(e *entity.Event) bool {
 		if body := withoutDetails(e); body != nil {
 			seqs = append(seqs, e.Seq)
@@ -98,12 +100,12 @@ func ScrubDetails(tx *entity.Tx, from, through uint64) uint64 {
 }
 
 // withoutDetails returns e's body without the conversation's name and details, or nil if the event has none.
-func withoutDetails(e *entity.Event) entity.Message {
+func withoutDetails(e *entity.Event) proto.Message {
 	switch body := e.Body.(type) {
 	case *pb.GroupCreated, *pb.ChannelCreated, *pb.TribeFounded:
-		return body.ProtoReflect().New().Interface().(entity.Message)
+		return body.ProtoReflect().New().Interface()
 	case *pb.GroupChanged:
-		body = body.CloneVT()
+		body = proto.CloneOf(body)
 		body.Name = ""
 		body.Username = ""
 		body.Announcement = ""

@@ -7,6 +7,8 @@ import (
 	"time"
 	"unicode"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -99,7 +101,7 @@ func describeFiles(tx *entity.Tx, refs []string, replaced *pb.Content) (map[stri
 		}
 	}
 	refs = slices.DeleteFunc(refs, func(ref string) bool { return known[ref] != nil })
-	var query entity.Message = &pb.DescribeFilesRequest{Refs: refs}
+	var query proto.Message = &pb.DescribeFilesRequest{Refs: refs}
 	switch {
 	case len(refs) == 0:
 		return known, nil
@@ -180,7 +182,7 @@ func MessageForDownload(v *entity.View, seq uint64) (me *pb.Member, message *pb.
 // fileSlot is a field of a message's content that holds a file.
 type fileSlot struct {
 	media *pb.Media
-	in    entity.Message
+	in    proto.Message
 }
 
 func fileSlots(c *pb.Content) []fileSlot {

@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -98,7 +100,7 @@ func RevokeImported(tx *entity.Tx, author uint32) {
 }
 
 // describeImportedAuthor implements KindRules.DescribeAuthor.
-func describeImportedAuthor(v entity.Viewer, number uint32, body entity.Message) {
+func describeImportedAuthor(v entity.Viewer, number uint32, body proto.Message) {
 	sent, _ := body.(*pb.MessageSent)
 	if sent.GetImported() == nil {
 		return

@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -15,13 +17,13 @@ import (
 // AddMembers then returns the latest seq. If these users make the conversation large, BecameLarge is
 // emitted instead of said. Without that event, a sync would find no change, and devices would wait for events that
 // only subscribers receive.
-func AddMembers(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
+func AddMembers(tx *entity.Tx, said proto.Message, role pb.Role, users ...string) (uint64, error) {
 	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
 }
 
 // Admit is like AddMembers for ordinary members of a conversation that has admins. It records how they
 // joined in their rows and in the admin log. by is the number of the member who admitted them, or 0.
-func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, users ...string) error {
+func Admit(tx *entity.Tx, said proto.Message, how pb.Admission_How, by uint32, users ...string) error {
 	if !HidesMembers(tx) {
 		for _, user := range users {
 			Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_JOINED, UserId: user, How: how})
@@ -31,7 +33,7 @@ func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, 
 	return err
 }
 
-func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
+func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins, info.PublicFrom)
 	if info.HistoryHidden {
@@ -252,7 +254,7 @@ func openInterval(readable []*pb.Interval, from uint64) []*pb.Interval {
 
 // RemoveMember emits the event said and then removes user. That event is the last one the user can read,
 // and is delivered to them even in a large conversation. Their dialog is updated asynchronously.
-func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
+func RemoveMember(tx *entity.Tx, said proto.Message, user string) {
 	key := memberKey(tx, user)
 	if _, removed := said.(*pb.MemberRemoved); removed && !Bans.Has(tx, pb.BanKey(key)) {
 		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_REMOVED, UserId: user})

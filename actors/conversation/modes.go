@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -84,7 +86,7 @@ func Discreet(v entity.Viewer, m *pb.Member) bool {
 
 // SignalNonDiscreet sends a signal from the caller to members who are not in discreet mode, skipping the
 // sorted user numbers in except. It may read every member row, so use it only in small conversations.
-func SignalNonDiscreet(tx *entity.Tx, body entity.Message, except []uint64) {
+func SignalNonDiscreet(tx *entity.Tx, body proto.Message, except []uint64) {
 	if Of(tx).GetDiscreet() == 0 && len(except) == 0 {
 		tx.Signal(body)
 		return

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -183,7 +185,7 @@ func UpdatePostSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 }
 
 func putSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
-	if key := (pb.PostSettingsKey{Seq: seq}); row.SizeVT() > 0 {
+	if key := (pb.PostSettingsKey{Seq: seq}); proto.Size(row) > 0 {
 		PostSettings.Put(tx, key, row)
 	} else if PostSettings.Has(tx, key) {
 		PostSettings.Delete(tx, key)
@@ -352,7 +354,7 @@ func (r *Reader) askAuthor(author string, kind pb.Readers_Kind) *pb.MayReadPostR
 // blocks and ages and on their relationship. It returns nil if not. It takes one round trip. reader is empty
 // for an anonymous visitor.
 func AskAuthor(v entity.Viewer, author, reader string, kind pb.Readers_Kind) *pb.MayReadPostResponse {
-	asks := append(make([]entity.Message, 0, 3), &pb.MayReadPostRequest{Author: author, Reader: reader, Kind: kind})
+	asks := append(make([]proto.Message, 0, 3), &pb.MayReadPostRequest{Author: author, Reader: reader, Kind: kind})
 	if reader != "" {
 		asks = append(asks, &pb.PersonStatusRequest{UserId: reader, Towards: author})
 	}
@@ -360,7 +362,7 @@ func AskAuthor(v entity.Viewer, author, reader string, kind pb.Readers_Kind) *pb
 		asks = append(asks, &pb.FollowingRequest{Owner: author, UserId: reader})
 	}
 	var decision *pb.MayReadPostResponse
-	for _, answer := range entity.AskAll[entity.Message](v, asks) {
+	for _, answer := range entity.AskAll[proto.Message](v, asks) {
 		allowed := false // A rejection denies access.
 		switch reply := answer.Reply.(type) {
 		case *pb.MayReadPostResponse:
@@ -415,7 +417,7 @@ func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*p
 
 // redaction implements KindRules.Redaction. Posts that some members may not read are delivered as stubs.
 // In a tribe, events about a post omit the acting user.
-func redaction(tx *entity.Tx, body entity.Message) entity.Redaction {
+func redaction(tx *entity.Tx, body proto.Message) entity.Redaction {
 	if !HasPosts(tx) {
 		return entity.RedactNone
 	}

@@ -4,6 +4,8 @@ import (
 	"iter"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -51,7 +53,7 @@ func Moderators(v entity.Viewer) iter.Seq[*pb.Member] {
 }
 
 // SignalModerators sends a signal to every moderator who has right.
-func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal entity.Message) {
+func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal proto.Message) {
 	var users []uint64
 	for m := range Moderators(tx) {
 		if LocalRights(tx, m).Has(right) {

@@ -184,7 +184,7 @@ func (s *dumper) row(place Key, val []byte) DumpedRow {
 			shown.Row, err = s.event(seqIn(table, key))
 		} else {
 			shown.Row = t.New().Interface()
-			err = shown.Row.(Message).UnmarshalVT(val)
+			err = Unmarshal(val, shown.Row)
 		}
 	}
 	if err != nil {

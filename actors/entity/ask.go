@@ -18,7 +18,7 @@ import (
 // When a command or hook calls Ask, the kernel aborts the command, runs the query, and restarts the
 // command with the answer. The entity handles other calls in the meantime. An answer can be a few
 // milliseconds stale, so store the data for a strict invariant on the entity that enforces it.
-func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
+func Ask[Resp proto.Message](v Viewer, req proto.Message) (reply Resp, err error) {
 	q := v.view().askAndWait(req)
 	if q.err != nil {
 		return reply, q.err
@@ -28,7 +28,7 @@ func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
 
 // AskOptional is like Ask, but returns nil if the other entity rejects the query, for example because the
 // caller may not see the item, or if its rows are damaged. An Overloaded error aborts the whole call.
-func AskOptional[Resp Message](v Viewer, req Message) Resp {
+func AskOptional[Resp proto.Message](v Viewer, req proto.Message) Resp {
 	a := answerOf[Resp](v.view().askAndWait(req))
 	if a.Err != nil && a.Err.Code == Overloaded {
 		panic(queryAbort{a.Err})
@@ -37,7 +37,7 @@ func AskOptional[Resp Message](v Viewer, req Message) Resp {
 }
 
 // AskAll is like Ask, but runs several queries as one batch. It returns the answers in request order.
-func AskAll[Resp proto.Message, Req Message](viewer Viewer, reqs []Req) []Answer[Resp] {
+func AskAll[Resp proto.Message, Req proto.Message](viewer Viewer, reqs []Req) []Answer[Resp] {
 	v := viewer.view()
 	if v.tx == nil {
 		return Each(v, reqs, func(req Req) Answer[Resp] { return answerOf[Resp](v.askAndWait(req)) })
@@ -63,7 +63,7 @@ func AskAll[Resp proto.Message, Req Message](viewer Viewer, reqs []Req) []Answer
 // Its caller is anonymous, and differs for each reserving entity, so that reservations run concurrently.
 //
 // Reserve fails without running req if the caller may not write or send tells, because the Step would be refused.
-func (tx *Tx) Reserve(req Message) error {
+func (tx *Tx) Reserve(req proto.Message) error {
 	if err := tx.allowance.WriteErr; err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ type PendingAsk struct {
 	Method *Method
 	To     Ref
 	Caller Caller
-	Req    Message
+	Req    proto.Message
 
 	Reservation *Call // the command to run instead of a query; see Tx.Reserve
 
@@ -142,7 +142,7 @@ func (a Answers) Add(questions []*PendingAsk) {
 type askAbort []*PendingAsk
 
 // askAndWait returns the answered ask for req. In a command, it aborts the Step if there is no answer yet.
-func (v *View) askAndWait(req Message) *PendingAsk {
+func (v *View) askAndWait(req proto.Message) *PendingAsk {
 	q := v.ask(req)
 	v.checkLoop()
 	switch {
@@ -157,7 +157,7 @@ func (v *View) askAndWait(req Message) *PendingAsk {
 
 // ask creates a PendingAsk for req. A query answers it immediately, or queues it for another store. In a
 // command, it has an answer only if an earlier attempt of the Step made the same ask.
-func (v *View) ask(req Message) *PendingAsk {
+func (v *View) ask(req proto.Message) *PendingAsk {
 	m := v.reg.byReq[req.ProtoReflect().Descriptor().FullName()]
 	if m == nil || !m.ReadOnly() || m.On == pb.Kind_OUTSIDE && v.tx == nil {
 		panic(fmt.Sprintf("entity: %s cannot be asked here", req.ProtoReflect().Descriptor().Name()))
@@ -246,7 +246,7 @@ func (tx *Tx) answeredAsk(q *PendingAsk) *PendingAsk {
 
 // answer runs a query on another entity. It returns data corruption as an ordinary error, so that one
 // corrupt conversation does not break a user's whole chat list.
-func answer(m *Method, v *View, req Message) (reply proto.Message, err error) {
+func answer(m *Method, v *View, req proto.Message) (reply proto.Message, err error) {
 	defer func() {
 		p := recover()
 		if f, ok := p.(storageFault); ok && Public(f.error).Code == Damaged {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 )
 
@@ -84,7 +86,7 @@ func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
 	if v.unchangedSince(c.To, ask.Since) {
 		return &pb.PeerAnswer{NilReply: true}
 	}
-	q := &PendingAsk{Method: c.Method, To: c.To, Caller: c.Caller, Req: c.Req.(Message)}
+	q := &PendingAsk{Method: c.Method, To: c.To, Caller: c.Caller, Req: c.Req}
 	available := IfAvailable(v, func() {
 		if ask.Unlimited {
 			v.Unlimited(func() { v.answerLocally(q) })
@@ -98,7 +100,7 @@ func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
 	if q.err != nil {
 		return &pb.PeerAnswer{Error: q.err.Proto()}
 	}
-	return &pb.PeerAnswer{Reply: mustMarshal(q.reply.(Message)), NilReply: !q.reply.ProtoReflect().IsValid()}
+	return &pb.PeerAnswer{Reply: mustMarshal(q.reply), NilReply: !q.reply.ProtoReflect().IsValid()}
 }
 
 func isUnavailable(a *pb.PeerAnswer) bool { return a.Error.GetReason() == ErrClusterUnreachable.Reason }
@@ -241,21 +243,21 @@ func (q *PendingAsk) decodeAnswer(a *pb.PeerAnswer) {
 		q.Answer(q.Method.reply.Zero().Interface(), ErrorFromProto(a.Error))
 		return
 	}
-	reply := q.Method.NewReply().(Message)
+	reply := q.Method.NewReply()
 	mustUnmarshal(a.Reply, reply)
 	q.Answer(reply, nil)
 }
 
-func mustMarshal(m Message) []byte {
-	b, err := m.MarshalVT()
+func mustMarshal(m proto.Message) []byte {
+	b, err := Marshal(m)
 	if err != nil {
 		panic(storageFault{err})
 	}
 	return b
 }
 
-func mustUnmarshal(b []byte, m Message) {
-	if err := m.UnmarshalVT(b); err != nil {
+func mustUnmarshal(b []byte, m proto.Message) {
+	if err := Unmarshal(b, m); err != nil {
 		panic(storageFault{fmt.Errorf("decode a %s: %w", m.ProtoReflect().Descriptor().Name(), err)})
 	}
 }

@@ -87,7 +87,7 @@ func numeric(d protoreflect.MessageDescriptor) bool {
 // fitsInLog reports whether the reply of a Step can be stored in the log.
 func (a *replyIndex) fitsInLog(tx *Tx, c *Call, reply proto.Message, oldest uint32) bool {
 	return c.Method.numeric && len(tx.events) > 0 && tx.events[len(tx.events)-1].header.by != 0 &&
-		reply.(Message).SizeVT() <= maxInlineReplyBytes && (len(a.lists) < maxLists || a.since(oldest) < maxLists)
+		Size(reply) <= maxInlineReplyBytes && (len(a.lists) < maxLists || a.since(oldest) < maxLists)
 }
 
 // since returns the number of lists that have not expired.
@@ -106,7 +106,7 @@ func (a *replyIndex) add(tx *Tx, asked requestRecord, reply proto.Message) {
 	for tx.logged[i].seq != tx.head.Seq { // Skip rewrites of older events.
 		i--
 	}
-	tx.logged[i].val = appendReply(tx.logged[i].val, asked.key.fingerprint(), asked.request, reply.(Message))
+	tx.logged[i].val = appendReply(tx.logged[i].val, asked.key.fingerprint(), asked.request, reply)
 	a.last = append(a.last, replyLocation{tx.head.Seq, uint32(asked.key.fingerprint()), asked.bucket})
 }
 

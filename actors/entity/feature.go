@@ -10,15 +10,6 @@ import (
 	"kith.example/actors/policy"
 )
 
-// A Message is a protobuf message with vtprotobuf's encoding methods.
-type Message interface {
-	proto.Message
-	SizeVT() int
-	MarshalVT() ([]byte, error)
-	MarshalToSizedBufferVT([]byte) (int, error)
-	UnmarshalVT([]byte) error
-}
-
 // A Feature is a named set of handlers, hooks and other parts. Every method belongs to a Feature.
 type Feature struct {
 	Name     string

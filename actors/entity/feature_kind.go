@@ -33,14 +33,14 @@ type KindRules struct {
 	// Name returns the user id for an author number, or "".
 	Name func(v Viewer, number uint32) string
 	// DescribeAuthor, if set, runs when an event is read whose author has no user id. It may add to the body.
-	DescribeAuthor func(v Viewer, number uint32, body Message)
+	DescribeAuthor func(v Viewer, number uint32, body proto.Message)
 	// Member returns the number that identifies a user in this entity's rows, and whether the user may see
 	// the data stored about them. If Member is nil, rows contain user ids and users may see their data.
 	Member func(v *View, who Caller) (number uint32, knows bool)
 	// Audience returns the recipients of an event emitted now.
 	Audience func(v Viewer) *Audience
 	// Redaction returns how much of a new event to hide from its audience. If nil, nothing is hidden.
-	Redaction func(tx *Tx, body Message) Redaction
+	Redaction func(tx *Tx, body proto.Message) Redaction
 
 	// Expire deletes a range of messages whose retention period has ended, and must emit an event for the
 	// range. It is nil for kinds without messages.

@@ -108,7 +108,7 @@ func (w *fixture) restart() {
 }
 
 // call builds the Call for a request.
-func (w *fixture) call(by entity.Caller, req entity.Message) *entity.Call {
+func (w *fixture) call(by entity.Caller, req proto.Message) *entity.Call {
 	w.Helper()
 	method := "Counters." + strings.TrimSuffix(string(req.ProtoReflect().Descriptor().Name()), "Request")
 	c, err := w.reg.NewCall(w.reg.ByName(method), by, req)
@@ -252,7 +252,7 @@ func spell(out entity.Outcome) string {
 }
 
 func encode(m proto.Message) []byte {
-	b, err := m.(entity.Message).MarshalVT()
+	b, err := entity.Marshal(m)
 	if err != nil {
 		panic(err)
 	}

@@ -379,8 +379,8 @@ func (r *Registry) decodeEvent(v *View, row *eventRow) (*Event, error) {
 		return e, nil
 	}
 	e.Type = t
-	m := t.body.New().Interface().(Message)
-	if h.keyID == 0 && m.UnmarshalVT(body) == nil {
+	m := t.body.New().Interface()
+	if h.keyID == 0 && Unmarshal(body, m) == nil {
 		e.Body = m
 		if h.by != 0 && e.By == "" && r.kinds[v.ref.Kind].DescribeAuthor != nil {
 			r.kinds[v.ref.Kind].DescribeAuthor(v, h.by, m)

@@ -253,7 +253,7 @@ type inlineReply struct {
 const maxHeaderBytes = 9 + 1 + 6*binary.MaxVarintLen64
 
 // appendEvent appends an event row with a zero revision.
-func appendEvent(b []byte, seq uint64, h *header, body Message) ([]byte, error) {
+func appendEvent(b []byte, seq uint64, h *header, body proto.Message) ([]byte, error) {
 	b = append(b, eventFormat, 0, 0, 0, 0, 0, 0, 0, 0)
 	b = append(b, byte(h.class))
 	b = binary.AppendUvarint(b, uint64(h.number))
@@ -266,7 +266,7 @@ func appendEvent(b []byte, seq uint64, h *header, body Message) ([]byte, error) 
 }
 
 // appendReply appends an inline reply to an event row.
-func appendReply(row []byte, fingerprint uint64, request uint32, reply Message) []byte {
+func appendReply(row []byte, fingerprint uint64, request uint32, reply proto.Message) []byte {
 	start := len(row)
 	row, err := appendMessage(row, reply)
 	if err != nil {
@@ -296,15 +296,6 @@ func parseInlineReply(row []byte) (a inlineReply, ok bool) {
 	a.fingerprint = binary.LittleEndian.Uint64(end[4:])
 	a.reply = row[len(row)-replyTrailerBytes-n : len(row)-replyTrailerBytes]
 	return a, true
-}
-
-// appendMessage encodes m directly onto the end of b.
-func appendMessage(b []byte, m Message) ([]byte, error) {
-	start := len(b)
-	n := m.SizeVT()
-	b = slices.Grow(b, n)[:start+n]
-	_, err := m.MarshalToSizedBufferVT(b[start:])
-	return b, err
 }
 
 var errEventRow = errors.New("event row is corrupt or has a newer format")
@@ -347,7 +338,7 @@ func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
 }
 
 // Signal creates a signal outside of a Step, for the gateway to send.
-func (r *Registry) Signal(ref Ref, at time.Time, body Message) *Event {
+func (r *Registry) Signal(ref Ref, at time.Time, body proto.Message) *Event {
 	return &Event{Ref: ref, At: at.UnixMilli(), Type: r.events.of(body), Body: body}
 }
 

@@ -19,7 +19,7 @@ func RefFromProto(e *pb.PeerRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKi
 
 // Marshal encodes a call.
 func (c *Call) Marshal() ([]byte, error) {
-	request, err := c.Req.(Message).MarshalVT()
+	request, err := Marshal(c.Req)
 	if err != nil {
 		return nil, fmt.Errorf("encode the request of %s: %w", c.Method.Name, err)
 	}
@@ -42,7 +42,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 	}
 	c := &Call{Method: m, To: RefFromProto(carried.To), RequestID: carried.RequestId, Req: m.New(), Traceparent: carried.Traceparent}
 	c.Caller = Caller{Tenant: c.To.Tenant, User: carried.User, Number: carried.UserNumber, Device: carried.Device, Limited: carried.Limited}
-	if err := c.Req.(Message).UnmarshalVT(carried.Request); err != nil {
+	if err := Unmarshal(carried.Request, c.Req); err != nil {
 		return nil, fmt.Errorf("decode the request of %s: %w", m.Name, err)
 	}
 	return c, nil
@@ -62,7 +62,7 @@ func (e *Event) Marshal() ([]byte, error) {
 	}
 	if e.Body != nil {
 		var err error
-		if carried.Body, err = e.Body.(Message).MarshalVT(); err != nil {
+		if carried.Body, err = Marshal(e.Body); err != nil {
 			return nil, fmt.Errorf("encode a %s: %w", e.Type.Name, err)
 		}
 	}
@@ -96,7 +96,7 @@ func (r *Registry) UnmarshalEvent(b []byte) (*Event, error) {
 	}
 	if !carried.Unreadable {
 		e.Body = e.Type.body.New().Interface()
-		if err := e.Body.(Message).UnmarshalVT(carried.Body); err != nil {
+		if err := Unmarshal(carried.Body, e.Body); err != nil {
 			return nil, fmt.Errorf("decode a %s: %w", e.Type.Name, err)
 		}
 	}

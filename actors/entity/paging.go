@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 )
 
@@ -16,11 +18,11 @@ const MaxPageBytes = 96 << 10
 // EncodedSize returns a message's protobuf size plus the overhead of escaping those bytes in JSON. Most
 // tag and length bytes count as escaped, which approximates the cost of JSON field names. The protobuf size
 // alone is not enough: a control character takes six bytes in JSON, so one message could make every sync exceed a frame.
-func EncodedSize(m Message) int {
+func EncodedSize(m proto.Message) int {
 	if e, ok := m.(*pb.Event); ok { // The body is already encoded.
 		return e.SizeVT() + escapes(e.Body)
 	}
-	encoded, err := m.MarshalVT()
+	encoded, err := Marshal(m)
 	if err != nil {
 		panic(storageFault{err})
 	}
@@ -88,7 +90,7 @@ func SplitCursor(s string, count int) (numbers []uint64, ok bool) {
 
 // TakePage collects up to limit rows or MaxPageBytes. It returns them with the next cursor, which is empty
 // on the last page. number returns a row's sort key.
-func TakePage[K any, M Message](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
+func TakePage[K any, M proto.Message](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
 	last := uint64(0)
 	weight := 0
 	for key, row := range rows {

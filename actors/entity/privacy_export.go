@@ -147,7 +147,7 @@ func (e *exporter) row(t exportedTable, key Key, val []byte, yield func(Exported
 		return
 	}
 	m := t.rows.New().Interface()
-	if err := m.(Message).UnmarshalVT(val); err != nil {
+	if err := Unmarshal(val, m); err != nil {
 		panic(storageFault{err})
 	}
 	if !e.own && t.Person != "" && !e.isAbout(t, m.ProtoReflect()) {

@@ -28,7 +28,7 @@ func TestNewCall_AddressesEntityFromRequest(t *testing.T) {
 	for _, c := range []struct {
 		method string
 		by     entity.Caller
-		req    entity.Message
+		req    proto.Message
 		want   entity.Ref
 		id     string
 	}{
@@ -61,7 +61,7 @@ func TestNewCall_RejectsMissingTarget(t *testing.T) {
 	}
 	for _, c := range []struct {
 		method string
-		req    entity.Message
+		req    proto.Message
 		code   entity.Code
 	}{
 		{"Counters.Told", &ToldRequest{}, entity.Unsupported},

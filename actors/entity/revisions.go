@@ -3,6 +3,8 @@ package entity
 import (
 	"encoding/binary"
 	"iter"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // Revisions holds a revision for each range of shards. Every store numbers its own commits, so an entity's
@@ -124,9 +126,9 @@ func CutRevisions(b []byte) (r Revisions, rest []byte, ok bool) {
 
 // A ChangeQuery describes a query that is needed only for entities that have been written recently.
 type ChangeQuery struct {
-	Refs    iter.Seq[Ref]     // a limited number of entities; a single store does not iterate over them
-	Since   func(Ref) uint64  // the revision that the caller already knows, or 0 to always ask
-	Request func(Ref) Message // the query for an entity, or nil if only the revision of its store is needed
+	Refs    iter.Seq[Ref]           // a limited number of entities; a single store does not iterate over them
+	Since   func(Ref) uint64        // the revision that the caller already knows, or 0 to always ask
+	Request func(Ref) proto.Message // the query for an entity, or nil if only the revision of its store is needed
 
 	// AllStores, if set, is called after Refs, and reports whether the revisions of the other stores are needed too.
 	AllStores func() bool
@@ -142,7 +144,7 @@ type ChangeQuery struct {
 // Only queries may call it, and not inside Each.
 //
 // Do not let clients observe whether an answer is zero, because the write may be hidden from them.
-func AskChanged[Resp Message](v *View, c ChangeQuery) (now Revisions, answer func(Ref) Answer[Resp]) {
+func AskChanged[Resp proto.Message](v *View, c ChangeQuery) (now Revisions, answer func(Ref) Answer[Resp]) {
 	if v.reg.stores != nil {
 		now, asks := v.exchangeChanges(c)
 		return now, func(ref Ref) Answer[Resp] { return answerOf[Resp](asks[ref].requireAvailable()) }

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 )
 
@@ -22,7 +24,7 @@ type revocation struct {
 
 // RepeatAfterRestore records a command for this entity as a revocation, although the Step runs another one. Use it where many
 // commands have the same effect, such as a sign-out.
-func (tx *Tx) RepeatAfterRestore(as Caller, req Message) {
+func (tx *Tx) RepeatAfterRestore(as Caller, req proto.Message) {
 	if tx.Caller().Repeated { // The earlier log has it.
 		return
 	}
@@ -31,7 +33,7 @@ func (tx *Tx) RepeatAfterRestore(as Caller, req Message) {
 
 // AppendRevocation appends the writes that record a successful call.
 func AppendRevocation(writes []Write, c *Call) []Write {
-	request, err := c.Req.(Message).MarshalVT()
+	request, err := Marshal(c.Req)
 	if err != nil {
 		panic(storageFault{err})
 	}
@@ -64,5 +66,5 @@ func (r *Registry) DecodeRevocation(line []byte) (*Call, error) {
 	}
 	c := &Call{Method: m, To: recorded.To, Caller: recorded.Caller, Req: m.New()}
 	c.Caller.Repeated = true
-	return c, c.Req.(Message).UnmarshalVT(recorded.Request)
+	return c, Unmarshal(recorded.Request, c.Req)
 }

@@ -173,7 +173,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		panic("entity: a command that spends a quota must not write")
 	}
 	if c.Method.Revokes && (tx.HasWrites() || len(tx.tells) > 0) {
-		tx.RepeatAfterRestore(c.Caller, c.Req.(Message))
+		tx.RepeatAfterRestore(c.Caller, c.Req)
 	}
 	if tx.emptied {
 		return m.emptiedOutcome(tx, reply)

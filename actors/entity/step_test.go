@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	. "kith.example/test/entitytest"
 )
@@ -352,7 +354,7 @@ func TestQuery_ReadsDurableViewAndRecoversPanic(t *testing.T) {
 }
 
 func TestEmit_EventAndSignalTypesAreDistinct(t *testing.T) {
-	var body entity.Message
+	var body proto.Message
 	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 		if r.RequestId == "emit" {
 			tx.Emit(body)
@@ -360,7 +362,7 @@ func TestEmit_EventAndSignalTypesAreDistinct(t *testing.T) {
 		tx.Signal(body)
 		return nil
 	})))
-	for id, b := range map[string]entity.Message{"emit": &Pinged{}, "signal": &Said{}, "neither": &Count{}} {
+	for id, b := range map[string]proto.Message{"emit": &Pinged{}, "signal": &Said{}, "neither": &Count{}} {
 		body = b
 		if out := w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: id})); out.Panic == "" {
 			t.Errorf("%s: %s", id, spell(out))

@@ -375,8 +375,8 @@ func (tx *Tx) sweepTTLTables() (next time.Time) {
 			tx.charge(1)
 			row := s.msg
 			if row == nil {
-				row = l.rows.New().Interface().(Message)
-				if err := row.UnmarshalVT(s.val); err != nil {
+				row = l.rows.New().Interface()
+				if err := Unmarshal(s.val, row); err != nil {
 					panic(storageFault{err})
 				}
 			}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	. "kith.example/test/entitytest"
@@ -271,7 +273,7 @@ func TestTell_PanicsWithoutHandler(t *testing.T) {
 			t.Errorf("%s: %s", name, spell(out))
 		}
 	}
-	for name, req := range map[string]entity.Message{"a query": &LookRequest{}, "no request": &Said{}} {
+	for name, req := range map[string]proto.Message{"a query": &LookRequest{}, "no request": &Said{}} {
 		w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
 			tx.Tell(two, req)
 			return nil

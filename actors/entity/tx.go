@@ -166,7 +166,7 @@ func (tx *Tx) chargeWrite() {
 
 // Emit appends an event to the entity's log and returns its seq. It runs the After hooks at
 // once. The current audience receives the event when it is durable.
-func (tx *Tx) Emit(body Message) uint64 {
+func (tx *Tx) Emit(body proto.Message) uint64 {
 	t := tx.reg.events.of(body)
 	if t.Class == pb.Class_SIGNAL {
 		panic("entity: " + t.Name + " is a signal, not an event")
@@ -179,7 +179,7 @@ func (tx *Tx) Emit(body Message) uint64 {
 }
 
 // appendToLog assigns e the next seq, and stores it.
-func (tx *Tx) appendToLog(e *Event, body Message) uint64 {
+func (tx *Tx) appendToLog(e *Event, body proto.Message) uint64 {
 	t := e.Type
 	prev := tx.head.Message
 	e.Seq = tx.head.Seq + 1
@@ -201,7 +201,7 @@ func (tx *Tx) appendToLog(e *Event, body Message) uint64 {
 	return e.Seq
 }
 
-func (tx *Tx) runAfter(t *EventType, body Message) {
+func (tx *Tx) runAfter(t *EventType, body proto.Message) {
 	for _, after := range t.after {
 		if err := Public(after(tx, body)); err != nil && tx.err == nil {
 			tx.err = err
@@ -211,7 +211,7 @@ func (tx *Tx) runAfter(t *EventType, body Message) {
 
 // Signal sends an ephemeral event to the current audience after the commit. It is not stored, and may be
 // lost. After hooks run immediately.
-func (tx *Tx) Signal(body Message) {
+func (tx *Tx) Signal(body proto.Message) {
 	t := tx.reg.events.of(body)
 	if t.Class != pb.Class_SIGNAL {
 		panic("entity: " + t.Name + " is an event, not a signal")
@@ -221,7 +221,7 @@ func (tx *Tx) Signal(body Message) {
 }
 
 // SignalTo is like Signal, but sends to the given users, who need not be in the log's audience.
-func (tx *Tx) SignalTo(users []uint64, body Message) {
+func (tx *Tx) SignalTo(users []uint64, body proto.Message) {
 	tx.Signal(body)
 	to := slices.Clone(users)
 	slices.Sort(to)
@@ -229,7 +229,7 @@ func (tx *Tx) SignalTo(users []uint64, body Message) {
 }
 
 // SignalAnonymous is SignalTo for a signal without an author.
-func (tx *Tx) SignalAnonymous(users []uint64, body Message) {
+func (tx *Tx) SignalAnonymous(users []uint64, body proto.Message) {
 	tx.SignalTo(users, body)
 	e := tx.signals[len(tx.signals)-1]
 	e.By = ""
@@ -238,13 +238,13 @@ func (tx *Tx) SignalAnonymous(users []uint64, body Message) {
 
 // SignalSubscribers sends an anonymous signal to the channel's subscribers, regardless of the log's
 // audience.
-func (tx *Tx) SignalSubscribers(body Message) {
+func (tx *Tx) SignalSubscribers(body proto.Message) {
 	tx.SignalAnonymous(nil, body)
 	tx.signals[len(tx.signals)-1].Audience = AllSubscribers
 }
 
 // EmitAnonymous is Emit for an event without an author.
-func (tx *Tx) EmitAnonymous(body Message) uint64 {
+func (tx *Tx) EmitAnonymous(body proto.Message) uint64 {
 	tx.anonymous = true
 	seq := tx.Emit(body)
 	tx.anonymous = false
@@ -253,7 +253,7 @@ func (tx *Tx) EmitAnonymous(body Message) uint64 {
 
 // EmitLast is like Emit, but marks the event as the last one that user receives from this log. user may be
 // Everybody.
-func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
+func (tx *Tx) EmitLast(body proto.Message, user uint64) uint64 {
 	tx.lastFor = user
 	seq := tx.Emit(body)
 	tx.lastFor = 0
@@ -261,7 +261,7 @@ func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
 }
 
 // newEvent returns an event or a signal with its author and audience.
-func (tx *Tx) newEvent(t *EventType, body Message) *Event {
+func (tx *Tx) newEvent(t *EventType, body proto.Message) *Event {
 	rules := tx.reg.kinds[tx.ref.Kind]
 	e := &Event{Ref: tx.ref, At: tx.now.UnixMilli(), Type: t, Body: body, Audience: rules.Audience(tx), Imported: tx.isImport}
 	redaction := RedactNone
@@ -278,7 +278,7 @@ func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 
 // Rewrite replaces an event's body in place, so the old body is unreadable after the commit. It preserves
 // the header and the revision, because revisions must increase with seqs.
-func (tx *Tx) Rewrite(seq uint64, body Message) {
+func (tx *Tx) Rewrite(seq uint64, body proto.Message) {
 	old := tx.row(seq)
 	if old.val == nil {
 		panic(fmt.Sprintf("entity: Rewrite of event %d, which does not exist", seq))
@@ -344,15 +344,15 @@ func (tx *Tx) Head() Head { return tx.head }
 func (tx *Tx) Request() proto.Message { return tx.request }
 
 // encodeEvent encodes the row of an event, without joined fields.
-func encodeEvent(seq uint64, h *header, t *EventType, body Message) []byte {
+func encodeEvent(seq uint64, h *header, t *EventType, body proto.Message) []byte {
 	if t.hasJoined(body) {
 		stored := proto.Clone(body)
 		for _, j := range t.joined {
 			stored.ProtoReflect().Clear(j.field)
 		}
-		body = stored.(Message)
+		body = stored
 	}
-	val, err := appendEvent(make([]byte, 0, maxHeaderBytes+body.SizeVT()), seq, h, body)
+	val, err := appendEvent(make([]byte, 0, maxHeaderBytes+Size(body)), seq, h, body)
 	if err != nil {
 		panic(storageFault{err})
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/policy"
 	. "kith.example/test/entitytest"
@@ -226,12 +228,12 @@ func (n *node) caller(tenant, user string) entity.Caller {
 }
 
 // call builds the Call for a request from ann.
-func (n *node) call(req entity.Message) *entity.Call {
+func (n *node) call(req proto.Message) *entity.Call {
 	n.t.Helper()
 	return n.callBy(n.caller("acme", "ann"), req)
 }
 
-func (n *node) callBy(by entity.Caller, req entity.Message) *entity.Call {
+func (n *node) callBy(by entity.Caller, req proto.Message) *entity.Call {
 	n.t.Helper()
 	name := "Counters." + strings.TrimSuffix(string(req.ProtoReflect().Descriptor().Name()), "Request")
 	c, err := n.Registry.NewCall(n.Registry.ByName(name), by, req)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.uber.org/goleak"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/policy"
@@ -72,7 +73,7 @@ func (c *hostFixture) caller(user string) entity.Caller {
 	return entity.UserCaller(t, user, "phone")
 }
 
-func (c *hostFixture) call(user string, req entity.Message) *entity.Call {
+func (c *hostFixture) call(user string, req proto.Message) *entity.Call {
 	name := "Counters." + strings.TrimSuffix(string(req.ProtoReflect().Descriptor().Name()), "Request")
 	call, err := c.Registry.NewCall(c.Registry.ByName(name), c.caller(user), req)
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
@@ -168,7 +170,7 @@ func (s *setsSimulation) finish() {
 	}
 }
 
-func (s *setsSimulation) submit(u *simUser, req entity.Message, done func(entity.Result)) {
+func (s *setsSimulation) submit(u *simUser, req proto.Message, done func(entity.Result)) {
 	call, err := s.sets[0].Registry.NewInternalCall(u.Caller, req)
 	if err != nil {
 		s.t.Fatal(err)

@@ -3,6 +3,8 @@ package trust
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -14,7 +16,7 @@ import (
 // RouteReport is like Report, but chooses the reviewers. A tribe's moderators review the report, or staff if
 // there are none. Staff also review reports about the owner, who appoints the moderators, and false ages.
 func RouteReport(tx *entity.Tx, req *pb.FileReportRequest) {
-	req = req.CloneVT()
+	req = proto.CloneOf(req)
 	moderators := slices.DeleteFunc(TribeModerators(tx), func(m *pb.Member) bool { return m.UserId == req.About })
 	if reported, _ := conversation.Member(tx, req.About); len(moderators) == 0 || reported == nil && req.Subject.Type == pb.CaseSubject_USER {
 		req.TribeId = 0

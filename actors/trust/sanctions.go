@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -74,7 +76,7 @@ func LiftSanctions(tx *entity.Tx, match func(*pb.Sanction) bool) {
 		if s.State == pb.Sanction_LIFTED || !match(s) {
 			continue
 		}
-		s = s.CloneVT()
+		s = proto.CloneOf(s)
 		s.State = pb.Sanction_LIFTED
 		s.EndedAt = cmp.Or(s.EndedAt, tx.Now().UnixMilli())
 		if s.Kind == pb.Sanction_DELISTED {
@@ -109,7 +111,7 @@ func Suspend(tx *entity.Tx, statement string) {
 	case s == nil:
 		AddSanction(tx, &pb.Sanction{Kind: pb.Sanction_SUSPENDED, Statement: statement})
 	case s.Statement != statement:
-		s = s.CloneVT()
+		s = proto.CloneOf(s)
 		s.Statement = statement
 		putSanction(tx, s)
 	}
@@ -158,7 +160,7 @@ func scheduleExpiry(tx *entity.Tx, s *pb.Sanction) {
 }
 
 func forEvent(s *pb.Sanction) *pb.Sanction {
-	s = s.CloneVT()
+	s = proto.CloneOf(s)
 	s.Statement = ""
 	s.Reviewer = 0
 	return s

@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -89,7 +91,7 @@ func Save(tx *entity.Tx, c *pb.Case) {
 // the files in its evidence and attachments.
 func AddEntry(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	c.LastSeq++
-	entry = entry.CloneVT()
+	entry = proto.CloneOf(entry)
 	entry.Seq = c.LastSeq
 	entry.At = tx.Now().UnixMilli()
 	Entries.Put(tx, pb.CaseEntryKey{Seq: entry.Seq}, entry)

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -43,7 +45,7 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 	revisions, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{
 		Refs:  now.refs(v.Self().Tenant),
 		Since: t.countedAt,
-		Request: func(ref entity.Ref) entity.Message {
+		Request: func(ref entity.Ref) proto.Message {
 			return &pb.DialogSummaryRequest{ConversationId: ref.ID, Count: true}
 		},
 	})

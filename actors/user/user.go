@@ -6,6 +6,8 @@ package user
 import (
 	"iter"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -97,7 +99,7 @@ func RequireOther(v entity.Viewer, id string) (entity.Caller, error) {
 
 // TakePeople is like entity.TakePage, but returns only the rows' user IDs.
 func TakePeople[K any, M interface {
-	entity.Message
+	proto.Message
 	GetUserId() string
 }](rows iter.Seq2[K, M], limit int, number func(K) uint64) (ids []string, cursor string) {
 	page, cursor := entity.TakePage(rows, limit, number)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/centrifugal/protocol"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -61,7 +62,7 @@ func (n *cardFixture) round() {
 }
 
 // own emits an event in the log of a user.
-func (n *cardFixture) own(user string, body entity.Message) {
+func (n *cardFixture) own(user string, body proto.Message) {
 	n.emit(entity.User(1, user), user, body)
 }
 

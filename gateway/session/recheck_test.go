@@ -3,6 +3,8 @@ package session
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/wire"
@@ -10,7 +12,7 @@ import (
 
 func TestRecheck_EndsChannelWithoutEvent(t *testing.T) {
 	ann := caller(1, "ann", "phone")
-	signal := func(fx *fixture, from entity.Ref, body entity.Message, to *entity.Audience, at int64) {
+	signal := func(fx *fixture, from entity.Ref, body proto.Message, to *entity.Audience, at int64) {
 		e := event(from, 0, body)
 		e.Audience = to
 		e.At = at

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/centrifugal/protocol"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -22,7 +23,7 @@ func (fc *fakeConn) on(device string) {
 
 func TestSignOut_EndsDeviceSessions(t *testing.T) {
 	for _, c := range []struct {
-		out  entity.Message
+		out  proto.Message
 		ends map[string]bool
 	}{
 		{&pb.DeviceSignedOut{DeviceId: "laptop"}, map[string]bool{"laptop": true}},

@@ -72,7 +72,7 @@ func TestFrame_SameInEveryDialect(t *testing.T) {
 }
 
 // panickingBody is a body that panics when it is encoded.
-type panickingBody struct{ entity.Message }
+type panickingBody struct{ proto.Message }
 
 func (panickingBody) ProtoReflect() protoreflect.Message { panic("a bug") }
 

@@ -75,11 +75,8 @@ func checkSize(b []byte) error {
 // unmarshal decodes protobuf without validating it. b must come from storage, or have been produced or
 // checked by this package.
 func unmarshal(b []byte, m proto.Message) error {
-	if vt, ok := m.(interface{ UnmarshalVT([]byte) error }); ok {
-		proto.Reset(m)
-		return vt.UnmarshalVT(b)
-	}
-	return proto.Unmarshal(b, m)
+	proto.Reset(m)
+	return entity.Unmarshal(b, m)
 }
 
 // UnmarshalProto reads a message from protobuf. Strings must be UTF-8 and

@@ -20,7 +20,7 @@ import (
 
 // appendProto appends a message in protobuf. If it fails, dst is unchanged.
 func appendProto(dst []byte, m proto.Message) ([]byte, error) {
-	if fast, ok := m.(entity.Message); ok {
+	if fast, ok := m.(entity.HotMessage); ok {
 		mark := len(dst)
 		size := fast.SizeVT()
 		out := slices.Grow(dst, size)[:mark+size]
@@ -38,7 +38,7 @@ func appendProto(dst []byte, m proto.Message) ([]byte, error) {
 // parseProto reads a message from protobuf. Strings must be UTF-8 and messages
 // nested at most MaxDepth deep.
 func parseProto(b []byte, m proto.Message) error {
-	if fast, ok := m.(entity.Message); ok && wellFormed(b, m) {
+	if fast, ok := m.(entity.HotMessage); ok && wellFormed(b, m) {
 		proto.Reset(m)
 		if fast.UnmarshalVT(b) == nil {
 			return nil

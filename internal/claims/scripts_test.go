@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
 	"kith.example/actors/pb"
@@ -211,7 +213,7 @@ func (s *script) enable(setting string) {
 func (s *script) crowd(args []string) {
 	id, err := strconv.ParseUint(s.Named(args[0]), 10, 64)
 	must(s.t, err)
-	s.callAsCrowd(args[1], func(int) entity.Message { return &pb.JoinRequest{ConversationId: id} })
+	s.callAsCrowd(args[1], func(int) proto.Message { return &pb.JoinRequest{ConversationId: id} })
 	if len(args) > 2 {
 		s.withoutFault(func() { must(s.t, s.RunUntil(s.Now().Add(s.duration(args[2])))) })
 	}
@@ -221,7 +223,7 @@ func (s *script) crowd(args []string) {
 func (s *script) audience(size string) {
 	const firstNumber, hashesPerCall = 4915200000000, 100
 	var hashes []string
-	s.callAsCrowd(size, func(i int) entity.Message {
+	s.callAsCrowd(size, func(i int) proto.Message {
 		hashes = append(hashes, fmt.Sprintf(`"%x"`, sha256.Sum256(fmt.Appendf(nil, "+%d", firstNumber+i))))
 		return &pb.ConnectDeviceRequest{PhoneNumber: uint64(firstNumber + i), IssuedAt: 100}
 	})
@@ -231,7 +233,7 @@ func (s *script) audience(size string) {
 }
 
 // callAsCrowd makes one call for each of size users. It is much faster than a directive for each.
-func (s *script) callAsCrowd(size string, request func(i int) entity.Message) {
+func (s *script) callAsCrowd(size string, request func(i int) proto.Message) {
 	n, err := strconv.Atoi(size)
 	must(s.t, err)
 	s.withoutFault(func() {

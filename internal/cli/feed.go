@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"kith.example/actors/entity"
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
 	"kith.example/gateway/wire"
@@ -128,7 +129,7 @@ func (r *logReplay) dial(user string) (*client.Client, error) {
 	return client.Dial(ctx, client.Config{URL: r.cmd.URL, Token: signed, App: "kith feed"})
 }
 
-func (r *logReplay) call(as *client.Client, method string, req, resp entity.Message) error {
+func (r *logReplay) call(as *client.Client, method string, req, resp proto.Message) error {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	if err := as.Call(ctx, method, req, resp); err != nil {

@@ -298,7 +298,7 @@ func (a *asker) receive(e *pb.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch h, piece, message := a.stream, (&pb.AnswerChunk{}), (&pb.MessageSent{}); {
-	case e.Type == answerPiece && piece.UnmarshalVT(e.Body) == nil:
+	case e.Type == answerPiece && proto.Unmarshal(e.Body, piece) == nil:
 		h.pieces = append(h.pieces, piece)
 		if len(h.pieces) == 1 {
 			h.first = time.Since(h.asked)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
@@ -51,7 +52,7 @@ func (c *voiceCall) connect(ctx context.Context, l *callsLoad, n int) error {
 	for i := range c.devices {
 		c.devices[i].user = uint64(2*n + i)
 		c.onSignal[i] = func(e *pb.Event) {
-			if s := (&pb.CallSignaled{}); e.Type == callSignaled && s.UnmarshalVT(e.Body) == nil {
+			if s := (&pb.CallSignaled{}); e.Type == callSignaled && proto.Unmarshal(e.Body, s) == nil {
 				c.devices[i].peerAddress.Store(&s.Body)
 			}
 		}

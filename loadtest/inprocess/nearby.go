@@ -140,7 +140,7 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 		}
 		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // The value is clamped to the range.
 		var page []byte
-		page, err = reply.(*pb.FindNearbyResponse).MarshalVT()
+		page, err = proto.Marshal(reply)
 		viewers = append(viewers, viewer)
 		pages = append(pages, page)
 		shown(len(pages))
@@ -151,7 +151,7 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 	}
 	for i, viewer := range viewers {
 		page := &pb.FindNearbyResponse{}
-		if err := page.UnmarshalVT(pages[i]); err != nil {
+		if err := proto.Unmarshal(pages[i], page); err != nil {
 			return r, err
 		}
 		if err := l.check(viewer, page.People); err != nil {

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/centrifugal/protocol"
+	"google.golang.org/protobuf/proto"
 
-	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/wire"
 )
@@ -52,7 +52,7 @@ func (c Centrifuge) Connect(id uint32, token string, from ...*Position) ([]byte,
 }
 
 // Call implements Codec.
-func (c Centrifuge) Call(id uint32, method string, req entity.Message) ([]byte, error) {
+func (c Centrifuge) Call(id uint32, method string, req proto.Message) ([]byte, error) {
 	data, err := c.Dialect.Payload.Append(nil, req)
 	if err != nil {
 		return nil, fmt.Errorf("encode a request: %w", err)
@@ -78,7 +78,7 @@ func (c Centrifuge) Pong() []byte {
 func (Centrifuge) Echoes() bool { return true }
 
 // Decode implements Codec.
-func (c Centrifuge) Decode(data []byte, resp entity.Message) error {
+func (c Centrifuge) Decode(data []byte, resp proto.Message) error {
 	if err := c.Dialect.Payload.Unmarshal(data, resp); err != nil {
 		return fmt.Errorf("decode a reply: %w", err)
 	}

@@ -8,8 +8,7 @@ package simclient
 
 import (
 	"github.com/centrifugal/protocol"
-
-	"kith.example/actors/entity"
+	"google.golang.org/protobuf/proto"
 )
 
 // A Codec encodes and decodes one protocol.
@@ -20,7 +19,7 @@ type Codec interface {
 	// Connect, Call and Subscribe encode commands. A non-nil position requests recovery from that
 	// position.
 	Connect(id uint32, token string, from ...*Position) ([]byte, error)
-	Call(id uint32, method string, req entity.Message) ([]byte, error)
+	Call(id uint32, method string, req proto.Message) ([]byte, error)
 	Subscribe(id uint32, channel string, from *Position) ([]byte, error)
 	// Pong returns the reply to a ping.
 	Pong() []byte
@@ -28,7 +27,7 @@ type Codec interface {
 	// eight-character run ID.
 	Message(run string, conversation uint64, textBytes int) (*Message, error)
 	// Decode decodes the data of a reply.
-	Decode(data []byte, resp entity.Message) error
+	Decode(data []byte, resp proto.Message) error
 	// Read reads the first frame of b and calls h with its content, which is valid only
 	// during the call. n is 0 if b does not hold a whole frame.
 	Read(b []byte, h Handler) (n int, err error)

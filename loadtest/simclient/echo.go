@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"kith.example/actors/entity"
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/loadtest/echo"
 )
 
@@ -38,13 +39,13 @@ func (Echo) Hello(p *User) []byte {
 func (Echo) Connect(uint32, string, ...*Position) ([]byte, error) { return nil, errNoCommands }
 
 // Call implements Codec.
-func (Echo) Call(uint32, string, entity.Message) ([]byte, error) { return nil, errNoCommands }
+func (Echo) Call(uint32, string, proto.Message) ([]byte, error) { return nil, errNoCommands }
 
 // Subscribe implements Codec.
 func (Echo) Subscribe(uint32, string, *Position) ([]byte, error) { return nil, errNoCommands }
 
 // Decode implements Codec.
-func (Echo) Decode([]byte, entity.Message) error { return errNoCommands }
+func (Echo) Decode([]byte, proto.Message) error { return errNoCommands }
 
 // Pong implements Codec.
 func (Echo) Pong() []byte { return nil }

@@ -5,8 +5,7 @@ import (
 	"slices"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-
-	"kith.example/actors/entity"
+	"google.golang.org/protobuf/proto"
 )
 
 // This file supports users who have several conversations on one connection, call other methods, and go
@@ -89,7 +88,7 @@ func (u *User) Positions() (all []*Position) {
 }
 
 // Call sends a request and records the time from due to its reply in times. The user must be Ready.
-func (u *User) Call(method string, req entity.Message, due int64, times *hdrhistogram.Histogram) error {
+func (u *User) Call(method string, req proto.Message, due int64, times *hdrhistogram.Histogram) error {
 	id := firstCallID + u.called%(FirstID-firstCallID)
 	frame, err := u.Codec().Call(id, method, req)
 	if err != nil {

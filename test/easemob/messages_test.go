@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
 	"kith.example/internal/server/servertest"
@@ -131,7 +133,7 @@ func TestMessages_Rooms(t *testing.T) {
 		URL:   "ws://" + a.server.WebSocketAddr() + "/connection/websocket",
 		Token: token,
 		Signal: func(e *pb.Event) {
-			if m := new(pb.RoomMessage); e.Type == roomMessageEvent && m.UnmarshalVT(e.Body) == nil {
+			if m := new(pb.RoomMessage); e.Type == roomMessageEvent && proto.Unmarshal(e.Body, m) == nil {
 				heard <- m
 			}
 		},

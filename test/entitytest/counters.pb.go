@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/entity/entitytest/counters.proto
+// source: test/entitytest/counters.proto
 
 package entitytest
 
@@ -52,11 +52,11 @@ func (x Light) String() string {
 }
 
 func (Light) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_entity_entitytest_counters_proto_enumTypes[0].Descriptor()
+	return file_test_entitytest_counters_proto_enumTypes[0].Descriptor()
 }
 
 func (Light) Type() protoreflect.EnumType {
-	return &file_actors_entity_entitytest_counters_proto_enumTypes[0]
+	return &file_test_entitytest_counters_proto_enumTypes[0]
 }
 
 func (x Light) Number() protoreflect.EnumNumber {
@@ -65,7 +65,7 @@ func (x Light) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Light.Descriptor instead.
 func (Light) EnumDescriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{0}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{0}
 }
 
 type DoRequest struct {
@@ -80,7 +80,7 @@ type DoRequest struct {
 
 func (x *DoRequest) Reset() {
 	*x = DoRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[0]
+	mi := &file_test_entitytest_counters_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -92,7 +92,7 @@ func (x *DoRequest) String() string {
 func (*DoRequest) ProtoMessage() {}
 
 func (x *DoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[0]
+	mi := &file_test_entitytest_counters_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -105,7 +105,7 @@ func (x *DoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoRequest.ProtoReflect.Descriptor instead.
 func (*DoRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{0}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *DoRequest) GetCounterId() uint64 {
@@ -147,7 +147,7 @@ type RedoRequest struct {
 
 func (x *RedoRequest) Reset() {
 	*x = RedoRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[1]
+	mi := &file_test_entitytest_counters_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -159,7 +159,7 @@ func (x *RedoRequest) String() string {
 func (*RedoRequest) ProtoMessage() {}
 
 func (x *RedoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[1]
+	mi := &file_test_entitytest_counters_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -172,7 +172,7 @@ func (x *RedoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedoRequest.ProtoReflect.Descriptor instead.
 func (*RedoRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{1}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *RedoRequest) GetCounterId() uint64 {
@@ -207,7 +207,7 @@ type TallyRequest struct {
 
 func (x *TallyRequest) Reset() {
 	*x = TallyRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[2]
+	mi := &file_test_entitytest_counters_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -219,7 +219,7 @@ func (x *TallyRequest) String() string {
 func (*TallyRequest) ProtoMessage() {}
 
 func (x *TallyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[2]
+	mi := &file_test_entitytest_counters_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -232,7 +232,7 @@ func (x *TallyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TallyRequest.ProtoReflect.Descriptor instead.
 func (*TallyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{2}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *TallyRequest) GetCounterId() uint64 {
@@ -265,7 +265,7 @@ type TallyResponse struct {
 
 func (x *TallyResponse) Reset() {
 	*x = TallyResponse{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[3]
+	mi := &file_test_entitytest_counters_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +277,7 @@ func (x *TallyResponse) String() string {
 func (*TallyResponse) ProtoMessage() {}
 
 func (x *TallyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[3]
+	mi := &file_test_entitytest_counters_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +290,7 @@ func (x *TallyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TallyResponse.ProtoReflect.Descriptor instead.
 func (*TallyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{3}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TallyResponse) GetNumbers() []uint64 {
@@ -310,7 +310,7 @@ type MakeRequest struct {
 
 func (x *MakeRequest) Reset() {
 	*x = MakeRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[4]
+	mi := &file_test_entitytest_counters_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -322,7 +322,7 @@ func (x *MakeRequest) String() string {
 func (*MakeRequest) ProtoMessage() {}
 
 func (x *MakeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[4]
+	mi := &file_test_entitytest_counters_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -335,7 +335,7 @@ func (x *MakeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MakeRequest.ProtoReflect.Descriptor instead.
 func (*MakeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{4}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MakeRequest) GetRequestId() string {
@@ -363,7 +363,7 @@ type PairRequest struct {
 
 func (x *PairRequest) Reset() {
 	*x = PairRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[5]
+	mi := &file_test_entitytest_counters_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +375,7 @@ func (x *PairRequest) String() string {
 func (*PairRequest) ProtoMessage() {}
 
 func (x *PairRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[5]
+	mi := &file_test_entitytest_counters_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +388,7 @@ func (x *PairRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PairRequest.ProtoReflect.Descriptor instead.
 func (*PairRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{5}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PairRequest) GetUserId() string {
@@ -422,7 +422,7 @@ type MineRequest struct {
 
 func (x *MineRequest) Reset() {
 	*x = MineRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[6]
+	mi := &file_test_entitytest_counters_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +434,7 @@ func (x *MineRequest) String() string {
 func (*MineRequest) ProtoMessage() {}
 
 func (x *MineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[6]
+	mi := &file_test_entitytest_counters_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +447,7 @@ func (x *MineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MineRequest.ProtoReflect.Descriptor instead.
 func (*MineRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{6}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MineRequest) GetRequestId() string {
@@ -475,7 +475,7 @@ type VisitRequest struct {
 
 func (x *VisitRequest) Reset() {
 	*x = VisitRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[7]
+	mi := &file_test_entitytest_counters_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +487,7 @@ func (x *VisitRequest) String() string {
 func (*VisitRequest) ProtoMessage() {}
 
 func (x *VisitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[7]
+	mi := &file_test_entitytest_counters_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +500,7 @@ func (x *VisitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VisitRequest.ProtoReflect.Descriptor instead.
 func (*VisitRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{7}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *VisitRequest) GetUserId() string {
@@ -534,7 +534,7 @@ type SumRequest struct {
 
 func (x *SumRequest) Reset() {
 	*x = SumRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[8]
+	mi := &file_test_entitytest_counters_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +546,7 @@ func (x *SumRequest) String() string {
 func (*SumRequest) ProtoMessage() {}
 
 func (x *SumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[8]
+	mi := &file_test_entitytest_counters_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +559,7 @@ func (x *SumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SumRequest.ProtoReflect.Descriptor instead.
 func (*SumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{8}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SumRequest) GetCounterId() uint64 {
@@ -578,7 +578,7 @@ type SumResponse struct {
 
 func (x *SumResponse) Reset() {
 	*x = SumResponse{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[9]
+	mi := &file_test_entitytest_counters_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +590,7 @@ func (x *SumResponse) String() string {
 func (*SumResponse) ProtoMessage() {}
 
 func (x *SumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[9]
+	mi := &file_test_entitytest_counters_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +603,7 @@ func (x *SumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SumResponse.ProtoReflect.Descriptor instead.
 func (*SumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{9}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SumResponse) GetSum() uint64 {
@@ -623,7 +623,7 @@ type JudgeRequest struct {
 
 func (x *JudgeRequest) Reset() {
 	*x = JudgeRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[10]
+	mi := &file_test_entitytest_counters_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +635,7 @@ func (x *JudgeRequest) String() string {
 func (*JudgeRequest) ProtoMessage() {}
 
 func (x *JudgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[10]
+	mi := &file_test_entitytest_counters_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +648,7 @@ func (x *JudgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeRequest.ProtoReflect.Descriptor instead.
 func (*JudgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{10}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JudgeRequest) GetWord() string {
@@ -667,7 +667,7 @@ type JudgeResponse struct {
 
 func (x *JudgeResponse) Reset() {
 	*x = JudgeResponse{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[11]
+	mi := &file_test_entitytest_counters_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +679,7 @@ func (x *JudgeResponse) String() string {
 func (*JudgeResponse) ProtoMessage() {}
 
 func (x *JudgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[11]
+	mi := &file_test_entitytest_counters_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +692,7 @@ func (x *JudgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeResponse.ProtoReflect.Descriptor instead.
 func (*JudgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{11}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *JudgeResponse) GetVerdict() string {
@@ -711,7 +711,7 @@ type ToldRequest struct {
 
 func (x *ToldRequest) Reset() {
 	*x = ToldRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[12]
+	mi := &file_test_entitytest_counters_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -723,7 +723,7 @@ func (x *ToldRequest) String() string {
 func (*ToldRequest) ProtoMessage() {}
 
 func (x *ToldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[12]
+	mi := &file_test_entitytest_counters_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -736,7 +736,7 @@ func (x *ToldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ToldRequest.ProtoReflect.Descriptor instead.
 func (*ToldRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{12}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ToldRequest) GetActs() []*Act {
@@ -757,7 +757,7 @@ type DoResponse struct {
 
 func (x *DoResponse) Reset() {
 	*x = DoResponse{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[13]
+	mi := &file_test_entitytest_counters_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +769,7 @@ func (x *DoResponse) String() string {
 func (*DoResponse) ProtoMessage() {}
 
 func (x *DoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[13]
+	mi := &file_test_entitytest_counters_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +782,7 @@ func (x *DoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoResponse.ProtoReflect.Descriptor instead.
 func (*DoResponse) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{13}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DoResponse) GetNumbers() []uint64 {
@@ -844,7 +844,7 @@ type Act struct {
 
 func (x *Act) Reset() {
 	*x = Act{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[14]
+	mi := &file_test_entitytest_counters_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +856,7 @@ func (x *Act) String() string {
 func (*Act) ProtoMessage() {}
 
 func (x *Act) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[14]
+	mi := &file_test_entitytest_counters_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +869,7 @@ func (x *Act) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Act.ProtoReflect.Descriptor instead.
 func (*Act) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{14}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Act) GetWhat() isAct_What {
@@ -1387,7 +1387,7 @@ type AskedMany struct {
 
 func (x *AskedMany) Reset() {
 	*x = AskedMany{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[15]
+	mi := &file_test_entitytest_counters_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1399,7 +1399,7 @@ func (x *AskedMany) String() string {
 func (*AskedMany) ProtoMessage() {}
 
 func (x *AskedMany) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[15]
+	mi := &file_test_entitytest_counters_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1412,7 +1412,7 @@ func (x *AskedMany) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedMany.ProtoReflect.Descriptor instead.
 func (*AskedMany) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{15}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AskedMany) GetCounterIds() []uint64 {
@@ -1434,7 +1434,7 @@ type LaterRun struct {
 
 func (x *LaterRun) Reset() {
 	*x = LaterRun{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[16]
+	mi := &file_test_entitytest_counters_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1446,7 @@ func (x *LaterRun) String() string {
 func (*LaterRun) ProtoMessage() {}
 
 func (x *LaterRun) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[16]
+	mi := &file_test_entitytest_counters_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1459,7 @@ func (x *LaterRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaterRun.ProtoReflect.Descriptor instead.
 func (*LaterRun) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{16}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LaterRun) GetKey() string {
@@ -1493,7 +1493,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[17]
+	mi := &file_test_entitytest_counters_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1505,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[17]
+	mi := &file_test_entitytest_counters_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1518,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{17}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Dropped) GetFrom() uint64 {
@@ -1545,7 +1545,7 @@ type Put struct {
 
 func (x *Put) Reset() {
 	*x = Put{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[18]
+	mi := &file_test_entitytest_counters_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1557,7 @@ func (x *Put) String() string {
 func (*Put) ProtoMessage() {}
 
 func (x *Put) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[18]
+	mi := &file_test_entitytest_counters_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1570,7 @@ func (x *Put) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Put.ProtoReflect.Descriptor instead.
 func (*Put) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{18}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Put) GetKey() string {
@@ -1597,7 +1597,7 @@ type Rewrite struct {
 
 func (x *Rewrite) Reset() {
 	*x = Rewrite{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[19]
+	mi := &file_test_entitytest_counters_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1609,7 +1609,7 @@ func (x *Rewrite) String() string {
 func (*Rewrite) ProtoMessage() {}
 
 func (x *Rewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[19]
+	mi := &file_test_entitytest_counters_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1622,7 +1622,7 @@ func (x *Rewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrite.ProtoReflect.Descriptor instead.
 func (*Rewrite) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{19}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Rewrite) GetSeq() uint64 {
@@ -1652,7 +1652,7 @@ type Tell struct {
 
 func (x *Tell) Reset() {
 	*x = Tell{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[20]
+	mi := &file_test_entitytest_counters_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1664,7 @@ func (x *Tell) String() string {
 func (*Tell) ProtoMessage() {}
 
 func (x *Tell) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[20]
+	mi := &file_test_entitytest_counters_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1677,7 @@ func (x *Tell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tell.ProtoReflect.Descriptor instead.
 func (*Tell) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{20}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Tell) GetCounterId() uint64 {
@@ -1718,7 +1718,7 @@ type Count struct {
 
 func (x *Count) Reset() {
 	*x = Count{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[21]
+	mi := &file_test_entitytest_counters_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1730,7 @@ func (x *Count) String() string {
 func (*Count) ProtoMessage() {}
 
 func (x *Count) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[21]
+	mi := &file_test_entitytest_counters_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1743,7 @@ func (x *Count) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Count.ProtoReflect.Descriptor instead.
 func (*Count) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{21}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Count) GetN() int64 {
@@ -1764,7 +1764,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[22]
+	mi := &file_test_entitytest_counters_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1776,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[22]
+	mi := &file_test_entitytest_counters_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1789,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{22}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Mark) GetN() int64 {
@@ -1820,7 +1820,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[23]
+	mi := &file_test_entitytest_counters_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +1832,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[23]
+	mi := &file_test_entitytest_counters_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +1845,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{23}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Grant) GetUserId() string {
@@ -1886,7 +1886,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[24]
+	mi := &file_test_entitytest_counters_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1898,7 +1898,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[24]
+	mi := &file_test_entitytest_counters_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1911,7 +1911,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{24}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Span) GetFrom() uint64 {
@@ -1938,7 +1938,7 @@ type Signer struct {
 
 func (x *Signer) Reset() {
 	*x = Signer{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[25]
+	mi := &file_test_entitytest_counters_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +1950,7 @@ func (x *Signer) String() string {
 func (*Signer) ProtoMessage() {}
 
 func (x *Signer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[25]
+	mi := &file_test_entitytest_counters_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +1963,7 @@ func (x *Signer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signer.ProtoReflect.Descriptor instead.
 func (*Signer) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{25}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Signer) GetUserId() string {
@@ -1982,7 +1982,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[26]
+	mi := &file_test_entitytest_counters_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +1994,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[26]
+	mi := &file_test_entitytest_counters_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,7 +2007,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{26}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Said) GetText() string {
@@ -2028,7 +2028,7 @@ type Noted struct {
 
 func (x *Noted) Reset() {
 	*x = Noted{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[27]
+	mi := &file_test_entitytest_counters_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2040,7 @@ func (x *Noted) String() string {
 func (*Noted) ProtoMessage() {}
 
 func (x *Noted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[27]
+	mi := &file_test_entitytest_counters_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2053,7 @@ func (x *Noted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Noted.ProtoReflect.Descriptor instead.
 func (*Noted) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{27}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Noted) GetSeq() uint64 {
@@ -2079,7 +2079,7 @@ type Pinged struct {
 
 func (x *Pinged) Reset() {
 	*x = Pinged{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[28]
+	mi := &file_test_entitytest_counters_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2091,7 @@ func (x *Pinged) String() string {
 func (*Pinged) ProtoMessage() {}
 
 func (x *Pinged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[28]
+	mi := &file_test_entitytest_counters_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2104,7 @@ func (x *Pinged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pinged.ProtoReflect.Descriptor instead.
 func (*Pinged) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{28}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Pinged) GetText() string {
@@ -2127,7 +2127,7 @@ type LookRequest struct {
 
 func (x *LookRequest) Reset() {
 	*x = LookRequest{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[29]
+	mi := &file_test_entitytest_counters_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2139,7 @@ func (x *LookRequest) String() string {
 func (*LookRequest) ProtoMessage() {}
 
 func (x *LookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[29]
+	mi := &file_test_entitytest_counters_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2152,7 @@ func (x *LookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookRequest.ProtoReflect.Descriptor instead.
 func (*LookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{29}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LookRequest) GetCounterId() uint64 {
@@ -2202,7 +2202,7 @@ type LookResponse struct {
 
 func (x *LookResponse) Reset() {
 	*x = LookResponse{}
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[30]
+	mi := &file_test_entitytest_counters_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2214,7 @@ func (x *LookResponse) String() string {
 func (*LookResponse) ProtoMessage() {}
 
 func (x *LookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[30]
+	mi := &file_test_entitytest_counters_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2227,7 @@ func (x *LookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookResponse.ProtoReflect.Descriptor instead.
 func (*LookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{30}
+	return file_test_entitytest_counters_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LookResponse) GetSeqs() []uint64 {
@@ -2258,11 +2258,11 @@ func (x *LookResponse) GetHead() uint64 {
 	return 0
 }
 
-var File_actors_entity_entitytest_counters_proto protoreflect.FileDescriptor
+var File_test_entitytest_counters_proto protoreflect.FileDescriptor
 
-const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
+const file_test_entitytest_counters_proto_rawDesc = "" +
 	"\n" +
-	"'actors/entity/entitytest/counters.proto\x12\tkith.test\x1a\x17actors/pb/options.proto\"\x95\x01\n" +
+	"\x1etest/entitytest/counters.proto\x12\tkith.test\x1a\x17actors/pb/options.proto\"\x95\x01\n" +
 	"\tDoRequest\x12\x1d\n" +
 	"\n" +
 	"counter_id\x18\x01 \x01(\x04R\tcounterId\x12\x1d\n" +
@@ -2431,23 +2431,23 @@ const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
 	"counter_id(\x01@\x01\x90\x02\x01\x12I\n" +
 	"\x05Judge\x12\x17.kith.test.JudgeRequest\x1a\x18.kith.test.JudgeResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12P\n" +
 	"\x04Look\x12\x16.kith.test.LookRequest\x1a\x17.kith.test.LookResponse\"\x17\x8a\xb5\x18\x10\b\x02\x12\n" +
-	"counter_id@\x01\x90\x02\x01B'Z%kith.example/actors/entity/entitytestb\x06proto3"
+	"counter_id@\x01\x90\x02\x01B\x1eZ\x1ckith.example/test/entitytestb\x06proto3"
 
 var (
-	file_actors_entity_entitytest_counters_proto_rawDescOnce sync.Once
-	file_actors_entity_entitytest_counters_proto_rawDescData []byte
+	file_test_entitytest_counters_proto_rawDescOnce sync.Once
+	file_test_entitytest_counters_proto_rawDescData []byte
 )
 
-func file_actors_entity_entitytest_counters_proto_rawDescGZIP() []byte {
-	file_actors_entity_entitytest_counters_proto_rawDescOnce.Do(func() {
-		file_actors_entity_entitytest_counters_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_entity_entitytest_counters_proto_rawDesc), len(file_actors_entity_entitytest_counters_proto_rawDesc)))
+func file_test_entitytest_counters_proto_rawDescGZIP() []byte {
+	file_test_entitytest_counters_proto_rawDescOnce.Do(func() {
+		file_test_entitytest_counters_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_test_entitytest_counters_proto_rawDesc), len(file_test_entitytest_counters_proto_rawDesc)))
 	})
-	return file_actors_entity_entitytest_counters_proto_rawDescData
+	return file_test_entitytest_counters_proto_rawDescData
 }
 
-var file_actors_entity_entitytest_counters_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_entity_entitytest_counters_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
-var file_actors_entity_entitytest_counters_proto_goTypes = []any{
+var file_test_entitytest_counters_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_test_entitytest_counters_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_test_entitytest_counters_proto_goTypes = []any{
 	(Light)(0),            // 0: kith.test.Light
 	(*DoRequest)(nil),     // 1: kith.test.DoRequest
 	(*RedoRequest)(nil),   // 2: kith.test.RedoRequest
@@ -2481,7 +2481,7 @@ var file_actors_entity_entitytest_counters_proto_goTypes = []any{
 	(*LookRequest)(nil),   // 30: kith.test.LookRequest
 	(*LookResponse)(nil),  // 31: kith.test.LookResponse
 }
-var file_actors_entity_entitytest_counters_proto_depIdxs = []int32{
+var file_test_entitytest_counters_proto_depIdxs = []int32{
 	15, // 0: kith.test.DoRequest.acts:type_name -> kith.test.Act
 	0,  // 1: kith.test.DoRequest.light:type_name -> kith.test.Light
 	15, // 2: kith.test.RedoRequest.acts:type_name -> kith.test.Act
@@ -2533,12 +2533,12 @@ var file_actors_entity_entitytest_counters_proto_depIdxs = []int32{
 	0,  // [0:22] is the sub-list for field type_name
 }
 
-func init() { file_actors_entity_entitytest_counters_proto_init() }
-func file_actors_entity_entitytest_counters_proto_init() {
-	if File_actors_entity_entitytest_counters_proto != nil {
+func init() { file_test_entitytest_counters_proto_init() }
+func file_test_entitytest_counters_proto_init() {
+	if File_test_entitytest_counters_proto != nil {
 		return
 	}
-	file_actors_entity_entitytest_counters_proto_msgTypes[14].OneofWrappers = []any{
+	file_test_entitytest_counters_proto_msgTypes[14].OneofWrappers = []any{
 		(*Act_Put)(nil),
 		(*Act_Delete)(nil),
 		(*Act_Add)(nil),
@@ -2577,18 +2577,18 @@ func file_actors_entity_entitytest_counters_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_entity_entitytest_counters_proto_rawDesc), len(file_actors_entity_entitytest_counters_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_test_entitytest_counters_proto_rawDesc), len(file_test_entitytest_counters_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_entity_entitytest_counters_proto_goTypes,
-		DependencyIndexes: file_actors_entity_entitytest_counters_proto_depIdxs,
-		EnumInfos:         file_actors_entity_entitytest_counters_proto_enumTypes,
-		MessageInfos:      file_actors_entity_entitytest_counters_proto_msgTypes,
+		GoTypes:           file_test_entitytest_counters_proto_goTypes,
+		DependencyIndexes: file_test_entitytest_counters_proto_depIdxs,
+		EnumInfos:         file_test_entitytest_counters_proto_enumTypes,
+		MessageInfos:      file_test_entitytest_counters_proto_msgTypes,
 	}.Build()
-	File_actors_entity_entitytest_counters_proto = out.File
-	file_actors_entity_entitytest_counters_proto_goTypes = nil
-	file_actors_entity_entitytest_counters_proto_depIdxs = nil
+	File_test_entitytest_counters_proto = out.File
+	file_test_entitytest_counters_proto_goTypes = nil
+	file_test_entitytest_counters_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/entity/entitytest/faulty.proto
+// source: test/entitytest/faulty.proto
 
 package entitytest
 
@@ -31,7 +31,7 @@ type HomelessRequest struct {
 
 func (x *HomelessRequest) Reset() {
 	*x = HomelessRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[0]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *HomelessRequest) String() string {
 func (*HomelessRequest) ProtoMessage() {}
 
 func (x *HomelessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[0]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *HomelessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomelessRequest.ProtoReflect.Descriptor instead.
 func (*HomelessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{0}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *HomelessRequest) GetRequestId() string {
@@ -75,7 +75,7 @@ type LostRequest struct {
 
 func (x *LostRequest) Reset() {
 	*x = LostRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[1]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -87,7 +87,7 @@ func (x *LostRequest) String() string {
 func (*LostRequest) ProtoMessage() {}
 
 func (x *LostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[1]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -100,7 +100,7 @@ func (x *LostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostRequest.ProtoReflect.Descriptor instead.
 func (*LostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{1}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *LostRequest) GetRequestId() string {
@@ -120,7 +120,7 @@ type LonelyRequest struct {
 
 func (x *LonelyRequest) Reset() {
 	*x = LonelyRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[2]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -132,7 +132,7 @@ func (x *LonelyRequest) String() string {
 func (*LonelyRequest) ProtoMessage() {}
 
 func (x *LonelyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[2]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -145,7 +145,7 @@ func (x *LonelyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LonelyRequest.ProtoReflect.Descriptor instead.
 func (*LonelyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{2}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LonelyRequest) GetRequestId() string {
@@ -171,7 +171,7 @@ type OnceRequest struct {
 
 func (x *OnceRequest) Reset() {
 	*x = OnceRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[3]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -183,7 +183,7 @@ func (x *OnceRequest) String() string {
 func (*OnceRequest) ProtoMessage() {}
 
 func (x *OnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[3]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -196,7 +196,7 @@ func (x *OnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OnceRequest.ProtoReflect.Descriptor instead.
 func (*OnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{3}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *OnceRequest) GetCounterId() uint64 {
@@ -215,7 +215,7 @@ type NamelessRequest struct {
 
 func (x *NamelessRequest) Reset() {
 	*x = NamelessRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[4]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -227,7 +227,7 @@ func (x *NamelessRequest) String() string {
 func (*NamelessRequest) ProtoMessage() {}
 
 func (x *NamelessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[4]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -240,7 +240,7 @@ func (x *NamelessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamelessRequest.ProtoReflect.Descriptor instead.
 func (*NamelessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{4}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *NamelessRequest) GetRequestId() string {
@@ -260,7 +260,7 @@ type WordedRequest struct {
 
 func (x *WordedRequest) Reset() {
 	*x = WordedRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[5]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -272,7 +272,7 @@ func (x *WordedRequest) String() string {
 func (*WordedRequest) ProtoMessage() {}
 
 func (x *WordedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[5]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -285,7 +285,7 @@ func (x *WordedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordedRequest.ProtoReflect.Descriptor instead.
 func (*WordedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{5}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WordedRequest) GetRequestId() string {
@@ -312,7 +312,7 @@ type NumberedRequest struct {
 
 func (x *NumberedRequest) Reset() {
 	*x = NumberedRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[6]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -324,7 +324,7 @@ func (x *NumberedRequest) String() string {
 func (*NumberedRequest) ProtoMessage() {}
 
 func (x *NumberedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[6]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -337,7 +337,7 @@ func (x *NumberedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedRequest.ProtoReflect.Descriptor instead.
 func (*NumberedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{6}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *NumberedRequest) GetRequestId() string {
@@ -362,7 +362,7 @@ type SilentRequest struct {
 
 func (x *SilentRequest) Reset() {
 	*x = SilentRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[7]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -374,7 +374,7 @@ func (x *SilentRequest) String() string {
 func (*SilentRequest) ProtoMessage() {}
 
 func (x *SilentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[7]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -387,7 +387,7 @@ func (x *SilentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SilentRequest.ProtoReflect.Descriptor instead.
 func (*SilentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{7}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{7}
 }
 
 type UnorderedRequest struct {
@@ -400,7 +400,7 @@ type UnorderedRequest struct {
 
 func (x *UnorderedRequest) Reset() {
 	*x = UnorderedRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[8]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +412,7 @@ func (x *UnorderedRequest) String() string {
 func (*UnorderedRequest) ProtoMessage() {}
 
 func (x *UnorderedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[8]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +425,7 @@ func (x *UnorderedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnorderedRequest.ProtoReflect.Descriptor instead.
 func (*UnorderedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{8}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UnorderedRequest) GetRequestId() string {
@@ -451,7 +451,7 @@ type AgelessRequest struct {
 
 func (x *AgelessRequest) Reset() {
 	*x = AgelessRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[9]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -463,7 +463,7 @@ func (x *AgelessRequest) String() string {
 func (*AgelessRequest) ProtoMessage() {}
 
 func (x *AgelessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[9]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -476,7 +476,7 @@ func (x *AgelessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgelessRequest.ProtoReflect.Descriptor instead.
 func (*AgelessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{9}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AgelessRequest) GetRequestId() string {
@@ -495,7 +495,7 @@ type UnheardRequest struct {
 
 func (x *UnheardRequest) Reset() {
 	*x = UnheardRequest{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[10]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +507,7 @@ func (x *UnheardRequest) String() string {
 func (*UnheardRequest) ProtoMessage() {}
 
 func (x *UnheardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[10]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +520,7 @@ func (x *UnheardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnheardRequest.ProtoReflect.Descriptor instead.
 func (*UnheardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{10}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UnheardRequest) GetRequestId() string {
@@ -538,7 +538,7 @@ type FaultyResponse struct {
 
 func (x *FaultyResponse) Reset() {
 	*x = FaultyResponse{}
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[11]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +550,7 @@ func (x *FaultyResponse) String() string {
 func (*FaultyResponse) ProtoMessage() {}
 
 func (x *FaultyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_entity_entitytest_faulty_proto_msgTypes[11]
+	mi := &file_test_entitytest_faulty_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,14 +563,14 @@ func (x *FaultyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultyResponse.ProtoReflect.Descriptor instead.
 func (*FaultyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_entity_entitytest_faulty_proto_rawDescGZIP(), []int{11}
+	return file_test_entitytest_faulty_proto_rawDescGZIP(), []int{11}
 }
 
-var File_actors_entity_entitytest_faulty_proto protoreflect.FileDescriptor
+var File_test_entitytest_faulty_proto protoreflect.FileDescriptor
 
-const file_actors_entity_entitytest_faulty_proto_rawDesc = "" +
+const file_test_entitytest_faulty_proto_rawDesc = "" +
 	"\n" +
-	"%actors/entity/entitytest/faulty.proto\x12\vkith.faulty\x1a\x17actors/pb/options.proto\"0\n" +
+	"\x1ctest/entitytest/faulty.proto\x12\vkith.faulty\x1a\x17actors/pb/options.proto\"0\n" +
 	"\x0fHomelessRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\",\n" +
@@ -627,22 +627,22 @@ const file_actors_entity_entitytest_faulty_proto_rawDesc = "" +
 	"\x06Silent\x12\x1a.kith.faulty.SilentRequest\x1a\x1b.kith.faulty.FaultyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\tUnordered\x12\x1d.kith.faulty.UnorderedRequest\x1a\x1b.kith.faulty.FaultyResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12K\n" +
 	"\aAgeless\x12\x1b.kith.faulty.AgelessRequest\x1a\x1b.kith.faulty.FaultyResponse\"\x06\x8a\xb5\x18\x02\b\x01\x12M\n" +
-	"\aUnheard\x12\x1b.kith.faulty.UnheardRequest\x1a\x1b.kith.faulty.FaultyResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B'Z%kith.example/actors/entity/entitytestb\x06proto3"
+	"\aUnheard\x12\x1b.kith.faulty.UnheardRequest\x1a\x1b.kith.faulty.FaultyResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x1eZ\x1ckith.example/test/entitytestb\x06proto3"
 
 var (
-	file_actors_entity_entitytest_faulty_proto_rawDescOnce sync.Once
-	file_actors_entity_entitytest_faulty_proto_rawDescData []byte
+	file_test_entitytest_faulty_proto_rawDescOnce sync.Once
+	file_test_entitytest_faulty_proto_rawDescData []byte
 )
 
-func file_actors_entity_entitytest_faulty_proto_rawDescGZIP() []byte {
-	file_actors_entity_entitytest_faulty_proto_rawDescOnce.Do(func() {
-		file_actors_entity_entitytest_faulty_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_entity_entitytest_faulty_proto_rawDesc), len(file_actors_entity_entitytest_faulty_proto_rawDesc)))
+func file_test_entitytest_faulty_proto_rawDescGZIP() []byte {
+	file_test_entitytest_faulty_proto_rawDescOnce.Do(func() {
+		file_test_entitytest_faulty_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_test_entitytest_faulty_proto_rawDesc), len(file_test_entitytest_faulty_proto_rawDesc)))
 	})
-	return file_actors_entity_entitytest_faulty_proto_rawDescData
+	return file_test_entitytest_faulty_proto_rawDescData
 }
 
-var file_actors_entity_entitytest_faulty_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
-var file_actors_entity_entitytest_faulty_proto_goTypes = []any{
+var file_test_entitytest_faulty_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_test_entitytest_faulty_proto_goTypes = []any{
 	(*HomelessRequest)(nil),  // 0: kith.faulty.HomelessRequest
 	(*LostRequest)(nil),      // 1: kith.faulty.LostRequest
 	(*LonelyRequest)(nil),    // 2: kith.faulty.LonelyRequest
@@ -657,7 +657,7 @@ var file_actors_entity_entitytest_faulty_proto_goTypes = []any{
 	(*FaultyResponse)(nil),   // 11: kith.faulty.FaultyResponse
 	nil,                      // 12: kith.faulty.UnorderedRequest.WordsEntry
 }
-var file_actors_entity_entitytest_faulty_proto_depIdxs = []int32{
+var file_test_entitytest_faulty_proto_depIdxs = []int32{
 	12, // 0: kith.faulty.UnorderedRequest.words:type_name -> kith.faulty.UnorderedRequest.WordsEntry
 	0,  // 1: kith.faulty.Faulty.Homeless:input_type -> kith.faulty.HomelessRequest
 	1,  // 2: kith.faulty.Faulty.Lost:input_type -> kith.faulty.LostRequest
@@ -688,26 +688,26 @@ var file_actors_entity_entitytest_faulty_proto_depIdxs = []int32{
 	0,  // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_entity_entitytest_faulty_proto_init() }
-func file_actors_entity_entitytest_faulty_proto_init() {
-	if File_actors_entity_entitytest_faulty_proto != nil {
+func init() { file_test_entitytest_faulty_proto_init() }
+func file_test_entitytest_faulty_proto_init() {
+	if File_test_entitytest_faulty_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_entity_entitytest_faulty_proto_rawDesc), len(file_actors_entity_entitytest_faulty_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_test_entitytest_faulty_proto_rawDesc), len(file_test_entitytest_faulty_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_entity_entitytest_faulty_proto_goTypes,
-		DependencyIndexes: file_actors_entity_entitytest_faulty_proto_depIdxs,
-		MessageInfos:      file_actors_entity_entitytest_faulty_proto_msgTypes,
+		GoTypes:           file_test_entitytest_faulty_proto_goTypes,
+		DependencyIndexes: file_test_entitytest_faulty_proto_depIdxs,
+		MessageInfos:      file_test_entitytest_faulty_proto_msgTypes,
 	}.Build()
-	File_actors_entity_entitytest_faulty_proto = out.File
-	file_actors_entity_entitytest_faulty_proto_goTypes = nil
-	file_actors_entity_entitytest_faulty_proto_depIdxs = nil
+	File_test_entitytest_faulty_proto = out.File
+	file_test_entitytest_faulty_proto_goTypes = nil
+	file_test_entitytest_faulty_proto_depIdxs = nil
 }

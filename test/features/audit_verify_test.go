@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/moderation/audit"
 	"kith.example/actors/pb"
@@ -15,7 +17,7 @@ import (
 // auditFixture calls the audit log of tenant 1 as the server.
 type auditFixture struct{ *server }
 
-func (f auditFixture) callLog(method string, req entity.Message) any {
+func (f auditFixture) callLog(method string, req proto.Message) any {
 	f.T.Helper()
 	out, err := f.Call(&entity.Call{Method: f.Registry.ByName(method), To: trust.AuditLog(1), Caller: entity.Caller{Tenant: 1}, Req: req})
 	if err != nil || out.Err != nil {
@@ -35,7 +37,7 @@ func (f auditFixture) add(n int, action string) string {
 // verify verifies the log as it would be after tamper has changed its rows.
 func (f auditFixture) verify(checkpoint string, tamper func(*pb.ReadAuditResponse)) (audit.Report, error) {
 	return audit.Verify(checkpoint, func(from uint64) (*pb.ReadAuditResponse, error) {
-		rows := f.callLog("Audit.Read", &pb.ReadAuditRequest{From: from}).(*pb.ReadAuditResponse).CloneVT()
+		rows := proto.CloneOf(f.callLog("Audit.Read", &pb.ReadAuditRequest{From: from}).(*pb.ReadAuditResponse))
 		if tamper != nil {
 			tamper(rows)
 		}

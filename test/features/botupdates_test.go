@@ -5,18 +5,20 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
 
 // newBotQueue creates a bot, and returns a function that calls a BotUpdates method as that bot.
-func newBotQueue(t *testing.T, s *server) func(method string, req entity.Message) entity.Outcome {
+func newBotQueue(t *testing.T, s *server) func(method string, req proto.Message) entity.Outcome {
 	bot := entity.BotCaller(1, "bot~queue_bot", "")
 	s.CallInternal(bot, "Bots.Init", &pb.InitBotRequest{
 		BotId: bot.User,
 		Bot:   &pb.Bot{Info: &pb.BotInfo{BotId: bot.User, Username: "queue_bot", Settings: &pb.BotSettings{Name: "Queue"}}},
 	})
-	return func(method string, req entity.Message) entity.Outcome {
+	return func(method string, req proto.Message) entity.Outcome {
 		t.Helper()
 		out := s.CallInternal(bot, "BotUpdates."+method, req)
 		if out.Err != nil {

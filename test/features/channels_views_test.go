@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/test/sim"
@@ -157,8 +159,8 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 	first, last := posts[0], posts[len(posts)-1]
 	do[*pb.ViewResponse](r.server, r.subscribers[0], "Channels.View", &pb.ViewRequest{ConversationId: r.id, Seq: last})
 	place := func(level uint32, at uint64) entity.Key { return entity.Key{}.U32(level).U64(at) }
-	put := func(rows *sim.Model, key []byte, row entity.Message) {
-		val, err := row.MarshalVT()
+	put := func(rows *sim.Model, key []byte, row proto.Message) {
+		val, err := entity.Marshal(row)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -143,7 +145,7 @@ func TestClock_KeyExpiresOnTimeAfterSetback(t *testing.T) {
 	const day = 24 * time.Hour
 	s := newServer(t)
 	server := entity.Caller{Tenant: 1}
-	call := func(method string, req entity.Message) entity.Outcome {
+	call := func(method string, req proto.Message) entity.Outcome {
 		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: entity.TenantRef(1), Caller: server, Req: req})
 		if err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)

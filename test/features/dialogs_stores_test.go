@@ -69,7 +69,7 @@ func (s *server) loopback(stores int) *featuretest.Loopback {
 }
 
 // wantSameOnOneStore checks that a single store with the rows of s answers req with got.
-func (s *server) wantSameOnOneStore(c entity.Caller, req entity.Message, got proto.Message) {
+func (s *server) wantSameOnOneStore(c entity.Caller, req proto.Message, got proto.Message) {
 	s.T.Helper()
 	call, _ := s.Registry.NewInternalCall(c, req)
 	one := s.loopback(1)
@@ -274,7 +274,7 @@ func TestDialogs_QueriesBatchManyAuthors(t *testing.T) {
 	}
 	s.Block(alice, caller(1, "author1"))
 	s.Block(caller(1, "author58"), alice)
-	for _, req := range []entity.Message{
+	for _, req := range []proto.Message{
 		&pb.MissedOverviewRequest{},
 		&pb.MissedRequest{ConversationId: threads[0], From: 1},
 		&pb.ListRemindersRequest{},

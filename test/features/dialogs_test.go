@@ -71,7 +71,7 @@ func TestDialogs_PagesIncludeAllProfilesWithinLimits(t *testing.T) {
 	}
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("query_asks").Set(&pol, 200) // The minimum.
-	ask := func(method string, req entity.Message) proto.Message {
+	ask := func(method string, req proto.Message) proto.Message {
 		call, refused := s.Registry.NewCall(s.Registry.ByName(method), ann, req)
 		if refused != nil {
 			t.Fatal(refused)

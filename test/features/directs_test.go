@@ -42,7 +42,7 @@ func observeAfterBlock(t *testing.T, blocks string) (all []string) {
 	sync := &pb.SyncRequest{Token: device.Token}
 	for _, c := range []struct {
 		method string
-		req    entity.Message
+		req    proto.Message
 	}{
 		{"Dialogs.Sync", sync},
 		{"Dialogs.List", &pb.ListDialogsRequest{Totals: true}},

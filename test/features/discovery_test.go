@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -29,7 +30,7 @@ func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2})
 	pol, _ := policy.Profile("easemob")
 	s.SetPolicy(pol)
-	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
+	for method, req := range map[string]proto.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
 		if _, refused := s.Try(me, method, req); refused == nil || refused.Code != entity.Unsupported {
 			t.Errorf("%s is refused with %v", method, refused)
 		}
@@ -524,7 +525,7 @@ func TestDiscovery_SearchAndRecommendationsShareRateLimit(t *testing.T) {
 	s := newServer(t)
 	me := s.SignUp("reader")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2})
-	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
+	for method, req := range map[string]proto.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
 		if got := s.CallInternal(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 15 || got[0].Every != 4*time.Second {
 			t.Errorf("%s spends %v", method, got)
 		}

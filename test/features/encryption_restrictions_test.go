@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -31,7 +33,7 @@ func TestKeys_BlockedEnvelopesAreMarkedAndRevealNothing(t *testing.T) {
 	ann, bob, send := secretChat(s)
 	s.Block(ann, bob)
 	for range 40 { // More than a mailbox holds.
-		if got := send(bob, "chat"); got.SizeVT() != 0 {
+		if got := send(bob, "chat"); proto.Size(got) != 0 {
 			t.Fatalf("the reply is %v, want no notification and no sign of the block", got)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -30,7 +32,7 @@ func (s *server) publishKeys(c entity.Caller, oneTimeKeys ...string) *pb.Publish
 }
 
 // callOn calls an internal method on the entity of another user.
-func (s *server) callOn(from, to entity.Caller, method string, req entity.Message) entity.Outcome {
+func (s *server) callOn(from, to entity.Caller, method string, req proto.Message) entity.Outcome {
 	s.T.Helper()
 	out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: to.Ref(), Caller: from, Req: req})
 	if err != nil || out.Err != nil {

@@ -14,7 +14,7 @@ func TestFiles_PendingDeletionsOutliveBlobIndexLog(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	blobIndex := entity.Name(1, "shard 0")
-	call := func(method string, req entity.Message) proto.Message {
+	call := func(method string, req proto.Message) proto.Message {
 		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: blobIndex, Caller: entity.Caller{Tenant: 1}, Req: req})
 		if err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)

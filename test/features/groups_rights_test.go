@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -76,7 +77,7 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 		if len(s.texts(ann, team)) == 1 != c.needs {
 			t.Errorf("without %s, %s was scheduled before: the group has %q", c.right, c.content, s.texts(ann, team))
 		}
-		for method, req := range map[string]entity.Message{
+		for method, req := range map[string]proto.Message{
 			"Messages.Send":    &pb.SendRequest{ConversationId: team, Content: content},
 			"Messages.Edit":    &pb.EditRequest{ConversationId: team, Seq: mine, Content: content},
 			"Messages.Forward": &pb.ForwardRequest{ConversationId: own, ToConversationId: team, Seqs: []uint64{elsewhere}},

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -181,7 +183,7 @@ func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
 		do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "alt", Role: pb.Role_OWNER})
 		do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
 		method := "Groups.SetRole"
-		req := entity.Message(raise)
+		req := proto.Message(raise)
 		switch way {
 		case "leaves":
 			method = "Groups.Leave"

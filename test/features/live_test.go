@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -72,7 +73,7 @@ func TestLive_EndLeavesNoPoint(t *testing.T) {
 	bob := caller(1, "bob")
 	laptop := caller(1, "ann")
 	laptop.Device = "laptop"
-	calls := func(w *liveSender, who entity.Caller, method string, req entity.Message) {
+	calls := func(w *liveSender, who entity.Caller, method string, req proto.Message) {
 		if _, refused := w.Try(who, method, req); refused != nil {
 			w.T.Fatalf("%s: %v", method, refused)
 		}
@@ -297,7 +298,7 @@ func TestLive_PointHasNoExtraData(t *testing.T) {
 	secret := []byte("a text that no webhook has checked")
 	point := &pb.LivePoint{Latitude: 1}
 	point.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 9, protowire.BytesType), secret))
-	sent, _ := s.startLive(caller(1, "ann"), s.CreateGroup(caller(1, "ann"))).moveTo(point)[0].Body.(entity.Message).MarshalVT()
+	sent, _ := entity.Marshal(s.startLive(caller(1, "ann"), s.CreateGroup(caller(1, "ann"))).moveTo(point)[0].Body)
 	if bytes.Contains(sent, secret) || s.CountRowsWith(string(secret)) > 0 {
 		t.Error("an unknown field of a point is sent or stored")
 	}

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 	"kith.example/geo"
 	"kith.example/test/mutant"
@@ -71,7 +73,7 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 		next := s.Now().Add(time.Minute)
 		do[*pb.MoveNearbyResponse](s, caller(1, "target"), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(target(minute))})
 		for _, spy := range spies {
-			b, _ := s.findNearby(spy, "").MarshalVT()
+			b, _ := proto.Marshal(s.findNearby(spy, ""))
 			answers = append(answers, string(b))
 			if !bytes.Contains(b, []byte("target")) {
 				t.Fatalf("%s does not see the target, so the attack proves nothing", spy)

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 )
 
@@ -19,8 +21,8 @@ func TestPins_LargestMessagesCanBeListed(t *testing.T) {
 	pins := 0
 	for before, more := uint64(0), true; more; {
 		page := do[*pb.ListPinsResponse](s, who[0], "Pins.List", &pb.ListPinsRequest{ConversationId: team, Before: before})
-		if page.SizeVT() > 128<<10 {
-			t.Fatalf("a page has %d bytes", page.SizeVT())
+		if proto.Size(page) > 128<<10 {
+			t.Fatalf("a page has %d bytes", proto.Size(page))
 		}
 		pins = pins + len(page.Pins)
 		more = page.More

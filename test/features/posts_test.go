@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -63,7 +65,7 @@ func TestPosts_LargestPageFitsFrame(t *testing.T) {
 			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: comment})
 		}
 	}
-	for _, reply := range []entity.Message{
+	for _, reply := range []proto.Message{
 		do[*pb.ListPostsResponse](d.server, d.people[1], "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}),
 		d.comments(d.people[0], 0, ""),
 	} {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -210,8 +212,8 @@ func TestTimers_ScheduledListIsPaginated(t *testing.T) {
 	found := 0
 	for last, more := uint64(0), true; more; {
 		page := do[*pb.ScheduledResponse](s, who[0], "Timers.Scheduled", &pb.ScheduledRequest{ConversationId: team, After: last})
-		if page.SizeVT() > 128<<10 {
-			t.Fatalf("a page has %d bytes", page.SizeVT())
+		if proto.Size(page) > 128<<10 {
+			t.Fatalf("a page has %d bytes", proto.Size(page))
 		}
 		found = found + len(page.Messages)
 		more = page.More

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/test/sim"
@@ -68,25 +70,25 @@ func (r verifyFixture) verify() string {
 // changeRow changes a row of the group.
 func changeRow[T any, M interface {
 	*T
-	entity.Message
+	proto.Message
 }](r verifyFixture, table byte, k entity.Key, how func(M)) {
 	r.Helper()
 	key := rowKey(r.team, table, k)
 	val, ok, err := r.rows.Get(key)
 	row := M(new(T))
-	if err != nil || !ok || row.UnmarshalVT(val) != nil {
+	if err != nil || !ok || entity.Unmarshal(val, row) != nil {
 		r.Fatalf("table %#x has no row %x", table, []byte(k))
 	}
 	how(row)
-	if val, err = row.MarshalVT(); err != nil {
+	if val, err = entity.Marshal(row); err != nil {
 		r.Fatal(err)
 	}
 	r.rows.Commit([]entity.Write{{Key: key, Val: append([]byte{}, val...)}})
 }
 
-func (r verifyFixture) put(ref entity.Ref, table byte, k entity.Key, row entity.Message) {
+func (r verifyFixture) put(ref entity.Ref, table byte, k entity.Key, row proto.Message) {
 	r.Helper()
-	val, err := row.MarshalVT()
+	val, err := entity.Marshal(row)
 	if err != nil {
 		r.Fatal(err)
 	}

@@ -3,6 +3,8 @@ package featuretest
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 )
 
@@ -19,7 +21,7 @@ type Loopback struct {
 }
 
 // Query runs a query that reads its own entity from own. An error or an ask in a loop fails the test.
-func (l *Loopback) Query(t testing.TB, reg *entity.Registry, own entity.Reader, c entity.Caller, req entity.Message) entity.Message {
+func (l *Loopback) Query(t testing.TB, reg *entity.Registry, own entity.Reader, c entity.Caller, req proto.Message) proto.Message {
 	t.Helper()
 	l.RoundTrips = 0
 	l.reg = reg.WithStores(l).WithLoopCheck(func(stack string) { t.Errorf("%T asks in a loop:\n%s", req, stack) })
@@ -31,7 +33,7 @@ func (l *Loopback) Query(t testing.TB, reg *entity.Registry, own entity.Reader, 
 	if out.Err != nil {
 		t.Fatalf("%T: %v %s", req, out.Err, out.Panic)
 	}
-	return out.Reply.(entity.Message)
+	return out.Reply
 }
 
 // StoreOf implements entity.Stores.

@@ -155,7 +155,7 @@ func (s *Server) WaitAndSettle(d time.Duration) {
 }
 
 // CallInternal calls a method that clients cannot call.
-func (s *Server) CallInternal(c entity.Caller, method string, req entity.Message) entity.Outcome {
+func (s *Server) CallInternal(c entity.Caller, method string, req proto.Message) entity.Outcome {
 	s.T.Helper()
 	out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: c.Ref(), Caller: c, Req: req})
 	if err != nil {

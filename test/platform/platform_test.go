@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
@@ -118,7 +120,7 @@ func (c caller) checkout(app, plan string) string {
 }
 
 // operate runs an operator's command on the tenant registry.
-func (c *cloud) operate(method string, req entity.Message) {
+func (c *cloud) operate(method string, req proto.Message) {
 	_, err := c.CallOn(entity.TenantRegistry, entity.Caller{}, method, req)
 	must(c.t, err)
 }

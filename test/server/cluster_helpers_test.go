@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -162,14 +164,14 @@ func dialDevice(t *testing.T, to *socket.Server, token string, known map[string]
 // nextEvent returns the next event or signal of a type.
 func nextEvent[T any, Body interface {
 	*T
-	UnmarshalVT([]byte) error
+	proto.Message
 }](t *testing.T, s *testServer, from chan *pb.Event) Body {
 	t.Helper()
-	want := s.Host.Registry.Signal(entity.Ref{}, time.Time{}, any(Body(new(T))).(entity.Message)).Type.Number
+	want := s.Host.Registry.Signal(entity.Ref{}, time.Time{}, Body(new(T))).Type.Number
 	for {
 		if e := servertest.Receive(t, from); e.Type == want {
 			body := Body(new(T))
-			must(t, body.UnmarshalVT(e.Body))
+			must(t, proto.Unmarshal(e.Body, body))
 			return body
 		}
 	}

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/adminapi"
@@ -268,7 +270,7 @@ func startWithAccounts(t testing.TB, people int) *testServer {
 		key := append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint16(nil, ref.Shard()), uint32(tenant)), byte(ref.Kind))
 		key = slices.Clip(binary.BigEndian.AppendUint64(key, ref.ID))
 		account, _ := (&pb.Account{UserId: id, CreatedAt: 1}).MarshalVT()
-		profile, _ := (&pb.Profile{FirstName: "Ann", LastName: fmt.Sprint("Lee", i)}).MarshalVT()
+		profile, _ := proto.Marshal(&pb.Profile{FirstName: "Ann", LastName: fmt.Sprint("Lee", i)})
 		rows = append(rows,
 			entity.Write{Key: append(key, byte(tables["Account"].Number)), Val: account},
 			entity.Write{Key: binary.BigEndian.AppendUint16(key, 0x8000|uint16(tables["Profile"].Number)), Val: profile})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
@@ -46,8 +48,8 @@ func newFilesFixture(b *testing.B, files int) *filesFixture {
 	}
 	s.AwaitSettled()
 	s.Close(b)
-	row := func(key entity.Key, m interface{ MarshalVT() ([]byte, error) }) entity.Write {
-		val, err := m.MarshalVT()
+	row := func(key entity.Key, m proto.Message) entity.Write {
+		val, err := proto.Marshal(m)
 		must(b, err)
 		return entity.Write{Key: key, Val: val}
 	}

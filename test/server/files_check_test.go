@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/internal/cli"
@@ -109,7 +111,7 @@ func TestFilesCheck_KeepsObjectsMissingFromBlobIndex(t *testing.T) {
 	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["unindexed"], time.Time{}, time.Now().Add(-2*time.Hour)))
 	object := strings.Repeat("3", 32)
 	s.addOrphanObject(t, object, "on its way", 2*time.Hour)
-	request, err := (&pb.RetainBlobRequest{Content: "a", Object: object, Bytes: uint64(len("on its way"))}).MarshalVT()
+	request, err := proto.Marshal(&pb.RetainBlobRequest{Content: "a", Object: object, Bytes: uint64(len("on its way"))})
 	must(t, err)
 	deadLetter, err := (&pb.DeadLetter{Tell: &pb.Outbox{Method: "Files.RetainBlob", Request: request}}).MarshalVT()
 	must(t, err)

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/billing/refunds"
 	"kith.example/actors/host"
@@ -148,7 +150,7 @@ func (se *seller) runAd() (id string) {
 	return id
 }
 
-func (se *seller) callTenant(method string, req entity.Message) string {
+func (se *seller) callTenant(method string, req proto.Message) string {
 	se.t.Helper()
 	tenant := se.s.Tenants.Named("demo").Number
 	reply, err := se.s.CallOn(entity.TenantRef(tenant), entity.Caller{Tenant: tenant}, method, req)

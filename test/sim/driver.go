@@ -186,7 +186,7 @@ func (d *driver) retry(old *entity.Call) *entity.Call {
 		d.fill(c.Req.ProtoReflect(), 0)
 		m := c.Req.ProtoReflect()
 		m.Set(m.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(old.RequestID))
-		if to, err := d.w.reg.NewCall(old.Method, old.Caller, c.Req.(entity.Message)); err == nil && to.To != old.To {
+		if to, err := d.w.reg.NewCall(old.Method, old.Caller, c.Req); err == nil && to.To != old.To {
 			c.Req = old.Req // The gateway would send the new body to another entity.
 		}
 	}

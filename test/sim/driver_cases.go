@@ -5,6 +5,8 @@ import (
 	"math"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -71,7 +73,7 @@ func (d *driver) planAgeCase() {
 	d.pause()
 	d.planOwn(reviewer, &pb.ReviewAgeRequest{CaseId: id})
 	d.planDecision(reviewer, id, &pb.CaseDecision{Outcome: pb.CaseDecision_CORRECT_AGE, BirthDate: "1990-01-01", Statement: "done"})
-	for _, req := range []entity.Message{&pb.ListStaffRequest{}, &pb.ListAuditRequest{}, &pb.AuditCheckpointRequest{}} {
+	for _, req := range []proto.Message{&pb.ListStaffRequest{}, &pb.ListAuditRequest{}, &pb.AuditCheckpointRequest{}} {
 		d.planOwn(admin, req)
 	}
 }

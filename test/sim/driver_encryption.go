@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -22,7 +24,7 @@ func (d *driver) planKeys(who entity.Caller) {
 	}
 	take := &pb.TakeKeysRequest{UserId: who.User, Addresses: devices}
 	d.planOwn(who, &pb.SetIdentityRequest{MasterKey: "master", SelfSigningKey: "s", UserSigningKey: "u", Secrets: []byte("s"), Replace: true})
-	for _, req := range []entity.Message{publish, take, publish, take} {
+	for _, req := range []proto.Message{publish, take, publish, take} {
 		d.planOwn(who, req)
 	}
 }
@@ -84,7 +86,7 @@ func (d *driver) planEncryptedMessages(group entity.Ref, members []entity.Caller
 }
 
 // planLate plans a call whose request depends on earlier replies. complete runs just before the call is made.
-func (d *driver) planLate(who entity.Caller, req entity.Message, complete func()) {
+func (d *driver) planLate(who entity.Caller, req proto.Message, complete func()) {
 	c := d.ownCall(who, req)
 	if d.incomplete == nil {
 		d.incomplete = map[*entity.Call]func(){}

@@ -3,6 +3,8 @@ package sim
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -15,7 +17,7 @@ func (d *driver) planGuardian() {
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	plan := func(user, device, method string, req entity.Message) {
+	plan := func(user, device, method string, req proto.Message) {
 		caller := entity.UserCaller(tenant, user, device)
 		if c, refused := d.w.reg.NewCall(d.w.reg.ByName(method), caller, req); refused == nil {
 			d.planned = append(d.planned, c)

@@ -3,6 +3,8 @@ package sim
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -47,7 +49,7 @@ func (d *driver) planAdOrders(who entity.Caller) {
 		if item.Status != pb.AdItem_DRAFT {
 			continue
 		}
-		edited := item.Ad.CloneVT()
+		edited := proto.CloneOf(item.Ad)
 		edited.Text = "Hats"
 		d.planOwn(who, &pb.AddAdAudienceRequest{CampaignId: item.CampaignId})
 		d.planOwn(who, &pb.EditAdRequest{CampaignId: item.CampaignId, Ad: edited})

@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -26,7 +28,7 @@ func (d *driver) planPushRegistration() {
 		Provider: pb.PushAddress_WEB_PUSH, Token: "https://push.example/" + d.pick("a", "b"), Auth: "BTBZMqHH6r4Tts7J_aSIgg",
 		P256Dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
 	}
-	for _, req := range []entity.Message{
+	for _, req := range []proto.Message{
 		&pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()},
 		&pb.GiveConsentRequest{Purpose: "push", Version: 1},
 		&pb.RegisterPushRequest{Address: address},

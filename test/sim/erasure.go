@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -128,7 +130,7 @@ func (d *driver) writeCanary(who entity.Caller, messages bool) {
 }
 
 // submit makes a call as the given user. Internal methods are allowed.
-func (d *driver) submit(who entity.Caller, method string, req entity.Message) {
+func (d *driver) submit(who entity.Caller, method string, req proto.Message) {
 	m := d.w.reg.ByName(method)
 	to := who.Ref()
 	if !m.Internal {

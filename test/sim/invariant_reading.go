@@ -42,7 +42,7 @@ func (c *checker) readPositions(ref entity.Ref, out *entity.Outcome) readPositio
 }
 
 // queryCurrent returns the reply to a query on the rows that include every Step so far, or nil if it fails.
-func (c *checker) queryCurrent(who entity.Caller, to entity.Ref, method string, req entity.Message) proto.Message {
+func (c *checker) queryCurrent(who entity.Caller, to entity.Ref, method string, req proto.Message) proto.Message {
 	call := &entity.Call{Method: c.w.reg.ByName(method), To: to, Caller: who, Req: req}
 	return c.w.reg.Query(c.current, call, c.queryEnv(to)).Reply
 }
@@ -96,7 +96,7 @@ func claimsRead(req proto.Message) uint64 {
 // A badge is something unread that a client shows, with the call that the user makes to clear it.
 type badge struct {
 	method string
-	req    entity.Message
+	req    proto.Message
 }
 
 // leaveBadges fills a group and runs a thread scenario in it, because the notices of earlier ones have usually expired.

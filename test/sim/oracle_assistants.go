@@ -135,10 +135,10 @@ func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 			next.Ending = []pb.Generated_Ending{0, pb.Generated_COMPLETE, pb.Generated_COMPLETE, pb.Generated_SILENT, pb.Generated_BLOCKED}[d.w.rng.IntN(5)]
 		}
 		if !d.oneIn(12) {
-			d.planned = append(d.planned, d.ownCall(server, next.CloneVT()))
+			d.planned = append(d.planned, d.ownCall(server, proto.CloneOf(next)))
 		}
 		if d.oneIn(3) { // Send a duplicate chunk, or a stale one from the previous attempt.
-			late := next.CloneVT()
+			late := proto.CloneOf(next)
 			late.Attempt -= d.w.rng.Uint32N(2)
 			d.planned = append(d.planned, d.ownCall(server, late))
 		}
@@ -402,7 +402,7 @@ func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRe
 
 // writeNextChunk submits a chunk and advances next to the following chunk.
 func (d *driver) writeNextChunk(t entity.Tenant, next *pb.WriteAnswerRequest) {
-	d.w.check.submit(d.ownCall(entity.Caller{Tenant: t}, next.CloneVT()))
+	d.w.check.submit(d.ownCall(entity.Caller{Tenant: t}, proto.CloneOf(next)))
 	next.Offset = next.Offset + utf16Len(next.Text)
 	next.Text = canary
 }

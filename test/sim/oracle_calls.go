@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -25,7 +27,7 @@ func (d *driver) planCall() {
 	} else {
 		d.planned = append(d.planned, open, nil, d.ownCall(callee, &pb.OpenDirectRequest{UserId: caller.User}), nil)
 	}
-	plan := func(who entity.Caller, req entity.Message, callID *uint64) {
+	plan := func(who entity.Caller, req proto.Message, callID *uint64) {
 		d.planLate(who, req, func() { *callID = d.w.check.oracle.conversation(ref).call.GetCallId() })
 	}
 	d.planOwn(caller, &pb.JoinCallRequest{ConversationId: ref.ID, Video: d.oneIn(2)})

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -49,7 +51,7 @@ func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string 
 // calls rarely give the required consent first.
 func (d *driver) planDiscovery() {
 	who := d.signInCaller(d.pick(userIDs...))
-	for _, req := range []entity.Message{
+	for _, req := range []proto.Message{
 		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 2},
 		&pb.GiveConsentRequest{Purpose: "browsing_recommendations", Version: 1},
 		&pb.SetListedPageRequest{Tags: []string{"kayak"}, District: "851fb467fffffff"},
@@ -64,7 +66,7 @@ func (d *driver) planDiscovery() {
 
 // readFeedAndDiscovery queries and checks a user's feed and discovery results.
 func (d *driver) readFeedAndDiscovery(me entity.Caller) {
-	for _, req := range []entity.Message{&pb.ListFeedRequest{}, &pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}} {
+	for _, req := range []proto.Message{&pb.ListFeedRequest{}, &pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}} {
 		c := d.ownCall(me, req)
 		out := d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To))
 		d.w.check.oracle.checkQueryReply(c, entity.Result{Reply: out.Reply, Err: out.Err})

@@ -309,7 +309,7 @@ func (d *driver) evidenceObjects() map[string]bool {
 	objects := map[string]bool{}
 	for _, key := range w.check.durable.keys {
 		file := &pb.EvidenceFile{}
-		if table, _ := w.reg.TableOf([]byte(key)); table != "EvidenceFile" || file.UnmarshalVT(w.check.durable.rows[key]) != nil || file.Content == "" {
+		if table, _ := w.reg.TableOf([]byte(key)); table != "EvidenceFile" || proto.Unmarshal(w.check.durable.rows[key], file) != nil || file.Content == "" {
 			continue
 		}
 		holder := entity.RefOfKey([]byte(key))

@@ -120,7 +120,7 @@ func (g *meetupModel) recordRSVP(date uint32, user string, req *pb.AnswerMeetupR
 func (t *conversationModel) recordMeetupDates(writes []entity.Write, now time.Time) {
 	for _, w := range writes {
 		row := &pb.Meetup{}
-		if table, _ := t.oracle.w.reg.TableOf(w.Key); table == "Meetup" && w.End == nil && w.Val != nil && row.UnmarshalVT(w.Val) == nil {
+		if table, _ := t.oracle.w.reg.TableOf(w.Key); table == "Meetup" && w.End == nil && w.Val != nil && proto.Unmarshal(w.Val, row) == nil {
 			if g := t.posts.meetups[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
 				g.dates = row.Dates
 			}

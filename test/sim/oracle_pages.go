@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
@@ -141,7 +143,7 @@ func (d *driver) follows(tenant entity.Tenant, user, other string) bool {
 
 // compareFollows checks a user's followed list and card against the expected follows and followers.
 func (d *driver) compareFollows(me entity.Caller, followed, followers []string) {
-	ask := func(method string, req entity.Message, learn func(entity.Result)) {
+	ask := func(method string, req proto.Message, learn func(entity.Result)) {
 		d.w.core.Submit(&entity.Call{Method: d.w.reg.ByName(method), To: me.Ref(), Caller: me, Req: req}, learn)
 	}
 	ask("Pages.Followed", &pb.ListFollowedRequest{UserId: me.User}, func(res entity.Result) {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -62,7 +64,7 @@ func (d *driver) comparePlaces() {
 		switch table, _ := d.w.reg.TableOf(key); table { // Another check reports invalid keys.
 		case "PlaceLocation":
 			row := &pb.PlaceLocation{}
-			_ = row.UnmarshalVT(val) // Another check reports invalid rows.
+			_ = proto.Unmarshal(val, row) // Another check reports invalid rows.
 			placed = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId)))
 			ranked = append(ranked, fmt.Sprint(ref, row.Rank))
 			if t := d.w.check.oracle.conversations[ref]; !t.isMember(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {

@@ -98,11 +98,11 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 		o.conversation(ref).posts.banned[last] = w.Val != nil
 	case "Age":
 		age := &pb.Age{}
-		o.minors[ref] = w.Val != nil && age.UnmarshalVT(w.Val) == nil && age.Band != pb.AgeBand_ADULT
+		o.minors[ref] = w.Val != nil && proto.Unmarshal(w.Val, age) == nil && age.Band != pb.AgeBand_ADULT
 		o.adultSince[ref] = age.AdultSince
 	case "PostSettings":
 		row := &pb.PostSettings{}
-		_ = row.UnmarshalVT(w.Val) // Another check reports invalid rows.
+		_ = proto.Unmarshal(w.Val, row) // Another check reports invalid rows.
 		o.conversation(ref).posts.widened[last] = row.Widened
 		o.conversation(ref).posts.settings[last] = row
 	case "Comment":

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -87,7 +89,7 @@ func (d *driver) planPublicChat() {
 
 // readPublicChat checks, at the end of a run, what every user sees of a chat that is or was public.
 func (d *driver) readPublicChat(t *conversationModel) {
-	query := func(user string, req entity.Message) entity.Outcome {
+	query := func(user string, req proto.Message) entity.Outcome {
 		c := d.ownCall(t.callerFor(user), req)
 		out := d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To))
 		t.oracle.checkQueryReply(c, entity.Result{Reply: out.Reply, Err: out.Err})

@@ -529,7 +529,7 @@ func (d *driver) findDeletedText(now time.Time) {
 		}
 		if table == "AdminLogRow" {
 			row := &pb.AdminLogRow{}
-			_ = row.UnmarshalVT(durable.rows[key]) // Another check reports invalid rows.
+			_ = proto.Unmarshal(durable.rows[key], row) // Another check reports invalid rows.
 			if problem := d.w.check.oracle.conversation(entity.RefOfKey([]byte(key))).checkAdminLog(now, row.Act); problem != "" {
 				d.w.fail("at quiescence: %s", problem)
 			}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/cluster"
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/platform/tenants"
@@ -129,7 +131,7 @@ func (a *Admin) createTenant(operator string, req adminapi.CreateTenantRequest) 
 	}
 	for range maxRegistryAttempts {
 		row.Number = cmp.Or(req.Number, a.newTenantNumber())
-		if err = a.changeRegistry("Tenants.Create", &pb.CreateTenantRequest{Tenant: row.CloneVT()}); !errors.Is(err, tenants.ErrNumberTaken) {
+		if err = a.changeRegistry("Tenants.Create", &pb.CreateTenantRequest{Tenant: proto.CloneOf(row)}); !errors.Is(err, tenants.ErrNumberTaken) {
 			break
 		}
 	}
@@ -264,7 +266,7 @@ func (a *Admin) resumeTenant(operator string, req adminapi.TenantRequest) (admin
 }
 
 // changeState runs a command and returns the tenant's new description.
-func (a *Admin) changeState(row *pb.StoredTenant, method string, req entity.Message) (none adminapi.Tenant, err error) {
+func (a *Admin) changeState(row *pb.StoredTenant, method string, req proto.Message) (none adminapi.Tenant, err error) {
 	if err = a.changeRegistry(method, req); err == nil {
 		row, err = a.tenantRow(row.Name)
 	}
@@ -373,7 +375,7 @@ func (a *Admin) tenantRows(req *pb.ListTenantsRequest) (*pb.ListTenantsResponse,
 	return reply.(*pb.ListTenantsResponse), nil
 }
 
-func (a *Admin) changeRegistry(method string, req entity.Message) error {
+func (a *Admin) changeRegistry(method string, req proto.Message) error {
 	_, err := hostcall.On(a.Host, entity.TenantRegistry, entity.Caller{}, method, req)
 	if err == nil {
 		a.Host.SyncTenants()

@@ -10,12 +10,12 @@ import (
 )
 
 // CallAs calls an internal method of a user's entity.
-func (s *Server) CallAs(who entity.Caller, method string, req entity.Message) (proto.Message, error) {
+func (s *Server) CallAs(who entity.Caller, method string, req proto.Message) (proto.Message, error) {
 	return hostcall.As(s.Host, who, method, req)
 }
 
 // CallOn calls an internal method of any entity.
-func (s *Server) CallOn(to entity.Ref, who entity.Caller, method string, req entity.Message) (proto.Message, error) {
+func (s *Server) CallOn(to entity.Ref, who entity.Caller, method string, req proto.Message) (proto.Message, error) {
 	return hostcall.On(s.Host, to, who, method, req)
 }
 

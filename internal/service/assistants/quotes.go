@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -126,7 +128,7 @@ func (pl *Pipeline) unlessForbidden(name string) string {
 }
 
 func (pl *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
-	rest := req.CloneVT()
+	rest := proto.CloneOf(req)
 	bytes := bytesOf(posts.Passages)
 	rest.Comments = true
 	rest.Bytes = max(1, req.Bytes/2, req.Bytes-bytes)

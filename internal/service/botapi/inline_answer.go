@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"regexp"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -61,7 +63,7 @@ func answerInlineQuery(r *request, p *answerInlineQueryParams) (bool, error) {
 		}
 		req.Messages = append(req.Messages, token.Message)
 		page.Results = append(page.Results, r.listedResult(q.user, &p.Results[i], token))
-		if page.SizeVT() > maxAnswerBytes {
+		if proto.Size(page) > maxAnswerBytes {
 			return false, badRequest("the results must not exceed %d KiB in total", maxAnswerBytes>>10)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -16,7 +18,7 @@ import (
 func (r *request) sealInlineToken(to entity.Ref, token *pb.InlineToken) []byte {
 	token.Bot = r.bot.caller.Number
 	token.ExpiresAt = time.Now().Add(conversation.InlineResultTTL).UnixMilli()
-	plain, _ := token.MarshalVT() // Encoding valid UTF-8 and numbers cannot fail.
+	plain, _ := proto.Marshal(token) // Encoding valid UTF-8 and numbers cannot fail.
 	return r.inlineCipher(to).Seal(nil, nil, plain, nil)
 }
 
@@ -24,7 +26,7 @@ func (r *request) sealInlineToken(to entity.Ref, token *pb.InlineToken) []byte {
 func (s *Service) openInlineToken(from entity.Caller, sealed []byte) (*request, *pb.InlineToken, error) {
 	token := &pb.InlineToken{}
 	plain, err := s.inlineCipher(from.Ref()).Open(nil, nil, sealed, nil)
-	if err != nil || token.UnmarshalVT(plain) != nil || time.Now().UnixMilli() > token.ExpiresAt {
+	if err != nil || proto.Unmarshal(plain, token) != nil || time.Now().UnixMilli() > token.ExpiresAt {
 		return nil, nil, conversation.ErrInlineResultExpired
 	}
 	b, err := s.loadBot(entity.Ref{Tenant: from.Tenant, Kind: pb.Kind_USER, ID: token.Bot})

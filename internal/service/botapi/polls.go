@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/pb"
 )
 
@@ -57,7 +59,7 @@ func sendPoll(r *request, p *sendPollParams) (*Message, error) {
 
 func (o *outgoing) sendPoll(poll *pb.CreatePollRequest) (*Message, error) {
 	return o.sendWith(func(reply *pb.Reply) (uint64, error) {
-		req := poll.CloneVT()
+		req := proto.CloneOf(poll)
 		req.ConversationId = o.chat.conversation
 		req.Reply = reply
 		req.Silent = o.silent

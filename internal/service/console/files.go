@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/messaging/files"
 	"kith.example/actors/pb"
@@ -314,7 +316,7 @@ func (t tenant) removeEncrypted(removed *RemovedFiles, order func(a, b Encrypted
 	}
 }
 
-func callAsServer[Resp entity.Message](t tenant, req entity.Message) (resp Resp, err error) {
+func callAsServer[Resp proto.Message](t tenant, req proto.Message) (resp Resp, err error) {
 	call, refused := t.Host.Registry.NewInternalCall(entity.Caller{Tenant: t.number}, req)
 	if refused != nil {
 		return resp, refused

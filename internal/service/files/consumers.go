@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/storage/keyfile"
@@ -51,7 +53,7 @@ func (c *Consumer) run(e entity.JournalEntry) error {
 }
 
 // callFor builds a call from the server to the entity that emitted e.
-func (s *Service) callFor(e entity.JournalEntry, method string, req entity.Message) *entity.Call {
+func (s *Service) callFor(e entity.JournalEntry, method string, req proto.Message) *entity.Call {
 	return &entity.Call{Method: s.Registry.ByName(method), To: e.Ref, Caller: entity.Caller{Tenant: e.Ref.Tenant}, Req: req}
 }
 

@@ -7,6 +7,8 @@ import (
 	"io"
 	"path"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/storage/objects"
@@ -19,7 +21,7 @@ const objectNameBytes = 16
 // addresses a replacement to the object's row. A damaged object is left as it is.
 //
 // It can be interrupted at any point: the row refers to the original until the copy is durable.
-func (s *Service) EncryptObject(t entity.Tenant, o objects.Object, request func(*pb.ObjectReplacement) entity.Message, done *CheckResult) error {
+func (s *Service) EncryptObject(t entity.Tenant, o objects.Object, request func(*pb.ObjectReplacement) proto.Message, done *CheckResult) error {
 	random := make([]byte, objectNameBytes)
 	_, _ = rand.Read(random) // rand.Read never fails.
 	name := hex.EncodeToString(random)

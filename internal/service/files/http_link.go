@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -92,12 +93,12 @@ func (s *Service) ScannerLink(owner entity.Caller, ref string) string {
 func (s *Service) seal(l fileLink, place *pb.FilePlace) string {
 	l.Until = s.now().Add(fileLinkTTL).Unix()
 	// Marshaling cannot fail.
-	l.Place, _ = (&pb.FilePlace{
+	l.Place, _ = proto.Marshal(&pb.FilePlace{
 		ConversationId: place.ConversationId,
 		Seq:            place.Seq,
 		UserId:         place.UserId,
 		CaseId:         place.CaseId,
-	}).MarshalVT()
+	})
 	text, _ := json.Marshal(l)
 	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(s.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }
@@ -121,7 +122,7 @@ func (s *Service) withFileLink(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 		if err == nil {
 			text, err = s.unseal(text, place.Ref)
 		}
-		if err != nil || json.Unmarshal(text, &l) != nil || place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
+		if err != nil || json.Unmarshal(text, &l) != nil || entity.Unmarshal(l.Place, place) != nil || l.Until < s.now().Unix() {
 			return httpapi.ProblemOf(errFileLinkExpired)
 		}
 		x.Ctx.SetUserValue(downloadTargetKey{}, downloadTarget{place: place, byLink: l.Owner == nil})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/invoke"
@@ -137,6 +138,6 @@ func (s *Service) flush(ctx context.Context, t *tenancy.Tenant, date time.Time) 
 	return true, err
 }
 
-func (s *Service) start(t *tenancy.Tenant, req entity.Message) invoke.Future {
+func (s *Service) start(t *tenancy.Tenant, req proto.Message) invoke.Future {
 	return invoke.Start(s.Node, s.Registry, entity.Caller{Tenant: t.Number}, req)
 }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -37,7 +39,7 @@ func twoRegions(t *testing.T) (Config, *fakeRegion) {
 }
 
 // wantReason checks the reason of a request's error. An empty reason expects success.
-func (a *app) wantReason(req entity.Message, want string) {
+func (a *app) wantReason(req proto.Message, want string) {
 	a.t.Helper()
 	got := ""
 	if _, err := a.try(req); err != nil {

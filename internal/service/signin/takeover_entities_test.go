@@ -150,7 +150,7 @@ func (s *entityTakeover) credentials(whose string, ways ...pb.Credential_Method)
 // proof returns the proof that the sign-in service creates from a code or a password. The service cannot distinguish a
 // recovery address from other email addresses.
 func (s *entityTakeover) proof(c *pb.Credential) *pb.VerifiedProof {
-	c = c.CloneVT()
+	c = proto.CloneOf(c)
 	if c.Method == pb.Credential_RECOVERY_MAIL {
 		c.Method = pb.Credential_MAIL
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"golang.org/x/crypto/chacha20poly1305"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/pb"
 )
@@ -53,7 +54,7 @@ func (t ticketCodec) derive(purpose string, ticket *pb.Ticket) []byte {
 }
 
 func bytesOf(ticket *pb.Ticket) []byte {
-	b, err := ticket.MarshalVT()
+	b, err := proto.Marshal(ticket)
 	if err != nil {
 		panic(err) // Unreachable: marshaling a Ticket cannot fail.
 	}
@@ -75,7 +76,7 @@ func (t ticketCodec) open(text string) *pb.Ticket {
 	if err != nil || len(b) < n {
 		return nil
 	}
-	if b, err = t.cipher.Open(nil, b[:n], b[n:], nil); err != nil || ticket.UnmarshalVT(b) != nil {
+	if b, err = t.cipher.Open(nil, b[:n], b[n:], nil); err != nil || proto.Unmarshal(b, ticket) != nil {
 		return nil
 	}
 	return ticket

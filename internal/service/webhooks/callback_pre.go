@@ -9,6 +9,8 @@ import (
 	"errors"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/internal/outbound"
@@ -22,7 +24,7 @@ const preSendTimeout = 2800 * time.Millisecond
 func (w *Worker) preSend(t entity.Tenant, req *pb.PreSendRequest) *pb.PreSendResponse {
 	ctx, cancel := context.WithTimeout(w.group.GraceContext(), preSendTimeout)
 	defer cancel()
-	messages := req.CloneVT().Messages
+	messages := proto.CloneOf(req).Messages
 	rewritten := false
 	for _, id := range outbound.CallbackIDs {
 		w.mu.Lock()

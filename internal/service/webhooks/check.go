@@ -13,6 +13,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/limiter"
 	"kith.example/actors/pb"
@@ -76,7 +78,7 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	theirs.checks++
 	w.senders[from] = theirs
 	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout, or within preSendTimeout.
-		var resp entity.Message
+		var resp proto.Message
 		err := w.group.Try(func() (err error) {
 			if isCallback {
 				resp = w.preSend(q.To.Tenant, preSend)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/feature"
@@ -88,7 +89,7 @@ func (r *hostFixture) stop() {
 }
 
 // call makes a call as a user and returns the reply.
-func call[Resp any](r *hostFixture, user, method string, req entity.Message) Resp {
+func call[Resp any](r *hostFixture, user, method string, req proto.Message) Resp {
 	r.t.Helper()
 	tenant, _ := r.host.Tenant("acme")
 	caller := entity.UserCaller(tenant, user, "phone")

@@ -91,10 +91,23 @@ func TestCheck_ReportsStaleFilesAndRunRepairs(t *testing.T) {
 func TestCodec_OnlyHotFilesUseVTProtobuf(t *testing.T) {
 	cold := strings.Replace(small, "option (hot) = true;", "", 1)
 	err := run(tree(t, map[string]string{"actors/feature/hello/hello.proto": cold}), true)
-	wantError(t, err, "hello_codec.pb.go is missing")
+	wantError(t, err, "hello.pb.go is missing")
 	if strings.Contains(err.Error(), "vtproto") {
 		t.Errorf("error = %q, want no vtproto file", err)
 	}
+}
+
+func TestCodec_HotFilesCannotUseColdMessages(t *testing.T) {
+	root := tree(t, map[string]string{
+		"actors/cold.proto": strings.Replace(small, "option (hot) = true;", "", 1),
+		"actors/hot.proto": `syntax = "proto3";
+package kith.v1;
+option go_package = "kith.example/actors/pb";
+import "actors/cold.proto";
+option (hot) = true;
+message Greetings { map<string, Greeting> by_name = 1; }
+`})
+	wantError(t, run(root, true), "kith.v1.Greetings", "actors/cold.proto also needs the option hot")
 }
 
 func TestGenerate_IsDeterministic(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -105,9 +107,9 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 	}
 	if req.Care && !a.Care && conversation.Of(tx).Type != pb.Conversation_GROUP {
 		a.Care = true
-		openAnswers.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
+		openAnswers.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, proto.CloneOf(a))
 	}
-	if r := req.Receipt.CloneVT(); r != nil {
+	if r := proto.CloneOf(req.Receipt); r != nil {
 		r.Asker = a.Asker
 		r.Authors = conversation.DedupAuthors(r.Authors)
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -241,7 +243,7 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		resp.LeftOut = resp.LeftOut + read.GetLeftOut()
 		resp.Partial = resp.Partial || read.GetPartial()
 		for _, p := range slices.Backward(read.GetPassages()) {
-			p = p.CloneVT()
+			p = proto.CloneOf(p)
 			p.Thread = thread
 			p.Post = root
 			resp.Passages = append(resp.Passages, p)
@@ -275,7 +277,7 @@ func prefetchThreads(v *entity.View, scope entity.ReadScope, req *pb.ReadPassage
 
 // readThread returns nil if the thread is damaged, so that the other threads can still be read.
 func readThread(v *entity.View, req *pb.ReadPassagesRequest, thread uint64) *pb.ReadPassagesResponse {
-	one := req.CloneVT()
+	one := proto.CloneOf(req)
 	one.ConversationId = thread
 	one.Comments = false
 	return entity.AskOptional[*pb.ReadPassagesResponse](v, one)

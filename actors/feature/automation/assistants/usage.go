@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -177,7 +179,7 @@ func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutco
 	if !ok || req.Outcome == nil {
 		return &pb.RecordOutcomeResponse{}, nil
 	}
-	use := req.Outcome.CloneVT()
+	use := proto.CloneOf(req.Outcome)
 	use.At = begun.At
 	use.Assistant = begun.Assistant
 	use.Model = begun.Model

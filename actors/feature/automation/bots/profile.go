@@ -19,7 +19,7 @@ func setProfile(tx *entity.Tx, req *pb.SetBotProfileRequest) (*pb.SetBotProfileR
 	if err != nil {
 		return nil, err
 	}
-	bot := old.CloneVT()
+	bot := proto.CloneOf(old)
 	settings := bot.Info.Settings
 	if req.Name != nil {
 		settings.Name = *req.Name

@@ -1,6 +1,8 @@
 package bots
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -18,7 +20,7 @@ func numberReplyBlock(tx *entity.Tx, req *pb.NumberReplyBlockRequest) (*pb.Reply
 	}
 	key := pb.ReplyBlockNumberKey{Seq: req.Root, Block: req.Block}
 	if row, ok := replyBlockNumbers.Get(tx, key); ok {
-		return row.CloneVT(), nil
+		return proto.CloneOf(row), nil
 	}
 	row := &pb.ReplyBlockNumber{}
 	for last := range replyBlocks.ScanBefore(tx, pb.ReplyBlockKey{Number: 1 << entity.NumberBits}) {
@@ -27,7 +29,7 @@ func numberReplyBlock(tx *entity.Tx, req *pb.NumberReplyBlockRequest) (*pb.Reply
 	}
 	replyBlocks.Put(tx, pb.ReplyBlockKey{Number: row.Number}, &pb.ReplyBlock{Root: req.Root, Block: req.Block})
 	replyBlockNumbers.Put(tx, key, row)
-	return row.CloneVT(), nil
+	return proto.CloneOf(row), nil
 }
 
 func findReplyBlock(v *entity.View, req *pb.FindReplyBlockRequest) (*pb.FindReplyBlockResponse, error) {

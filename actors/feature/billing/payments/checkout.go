@@ -1,6 +1,8 @@
 package payments
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -26,7 +28,7 @@ func lastOrder(v entity.Viewer, conversationID, seq uint64) (last *pb.StoredOrde
 		if o.ConversationId != conversationID || o.Seq != seq || o.Order.Failure != pb.Order_FAILURE_UNSPECIFIED {
 			continue
 		}
-		last = o.CloneVT()
+		last = proto.CloneOf(o)
 		if o.Order.State != pb.Order_PAID {
 			break // At most one order is unfinished.
 		}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -104,7 +106,7 @@ func providerName(account *pb.MerchantAccount) string {
 }
 
 func sealAccount(v entity.Viewer, account *pb.MerchantAccount) []byte {
-	data, err := account.MarshalVT()
+	data, err := proto.Marshal(account)
 	if err != nil {
 		panic(err)
 	}
@@ -113,7 +115,7 @@ func sealAccount(v entity.Viewer, account *pb.MerchantAccount) []byte {
 
 func unsealAccount(v entity.Viewer, sealed []byte) *pb.MerchantAccount {
 	account := &pb.MerchantAccount{}
-	if data, ok := entity.Unseal(v, accountPurpose, sealed); !ok || account.UnmarshalVT(data) != nil {
+	if data, ok := entity.Unseal(v, accountPurpose, sealed); !ok || proto.Unmarshal(data, account) != nil {
 		panic("payments: a stored account is corrupt")
 	}
 	return account

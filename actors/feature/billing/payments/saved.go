@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -85,12 +87,12 @@ func forget(tx *entity.Tx, _ *pb.ForgetPaymentDataRequest) (*pb.ForgetPaymentDat
 	savedInfo.Delete(tx)
 	for _, o := range orders.Scan(tx, nil) {
 		if isUnpaid(o) {
-			cancel(tx, o.CloneVT(), pb.Order_ABANDONED)
+			cancel(tx, proto.CloneOf(o), pb.Order_ABANDONED)
 		}
 	}
 	for key, c := range customers.Scan(tx, nil) {
 		if c.Status == pb.PaymentCustomer_SAVED {
-			setCustomerStatus(tx, key, c.CloneVT(), pb.PaymentCustomer_DELETING)
+			setCustomerStatus(tx, key, proto.CloneOf(c), pb.PaymentCustomer_DELETING)
 		}
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ForgetUserPaymentDataRequest{})
@@ -154,7 +156,7 @@ func continueDeletion(tx *entity.Tx, key pb.PaymentCustomerKey) {
 		tx.EmitAnonymous(&pb.PaymentJobDue{Customer: key.Number})
 		tx.TellAtAnonymous(timer, tx.Now().Add(retryDelay(tx, c.ChangedAt)), check)
 	case c.Status == pb.PaymentCustomer_DELETING:
-		setCustomerStatus(tx, key, c.CloneVT(), pb.PaymentCustomer_DELETION_FAILED)
+		setCustomerStatus(tx, key, proto.CloneOf(c), pb.PaymentCustomer_DELETION_FAILED)
 	case c.UserId != "" && elapsed < deletionResultTTL:
 		tx.TellAtAnonymous(timer, tx.Now().Add(deletionResultTTL-elapsed), check)
 	default:

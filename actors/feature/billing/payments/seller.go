@@ -3,6 +3,8 @@ package payments
 import (
 	"cmp"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -65,7 +67,7 @@ func validateShipping(options []*pb.ShippingOption, base int64) error {
 	seen := map[string]bool{}
 	size := 0
 	for _, o := range options {
-		size += o.SizeVT()
+		size += proto.Size(o)
 		if size > maxShippingBytes {
 			return entity.ErrFieldTooLarge.With("shipping_options", maxShippingBytes)
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -56,7 +58,7 @@ func queue(tx *entity.Tx, req *pb.QueueRefundRequest) (*pb.QueueRefundResponse, 
 	key := pb.RefundKey{Id: req.Refund.Id}
 	r := refunds.Edit(tx, key)
 	if r.Id == "" {
-		r = req.Refund.CloneVT()
+		r = proto.CloneOf(req.Refund)
 		r.CreatedAt = tx.Now().UnixMilli()
 		r.DueAt = r.CreatedAt
 	}
@@ -116,7 +118,7 @@ func list(v *entity.View, req *pb.ListRefundsRequest) (*pb.ListRefundsResponse, 
 }
 
 func withKeys(v entity.Viewer, r *pb.Refund) *pb.Refund {
-	r = r.CloneVT()
+	r = proto.CloneOf(r)
 	r.Keys = unseal(v, r.SealedKeys)
 	r.SealedKeys = nil
 	return r
@@ -146,7 +148,7 @@ func deleteAccount(tx *entity.Tx, req *pb.DeleteBillingAccountRequest) (*pb.Dele
 func listAccounts(v *entity.View, req *pb.ListBillingAccountsRequest) (*pb.ListBillingAccountsResponse, error) {
 	resp := &pb.ListBillingAccountsResponse{}
 	for _, a := range accounts.ScanRange(v, pb.BillingAccountKey{Tenant: req.From}, pb.BillingAccountKey{Tenant: math.MaxUint32}) {
-		a = a.CloneVT()
+		a = proto.CloneOf(a)
 		a.Key = unseal(v, a.SealedKey)[0]
 		a.SealedKey = nil
 		resp.Accounts = append(resp.Accounts, a)
@@ -158,7 +160,7 @@ func listAccounts(v *entity.View, req *pb.ListBillingAccountsRequest) (*pb.ListB
 }
 
 func seal(v entity.Viewer, keys ...*pb.ProviderKey) []byte {
-	data, err := (&pb.Refund{Keys: keys}).MarshalVT()
+	data, err := proto.Marshal(&pb.Refund{Keys: keys})
 	if err != nil {
 		panic(err)
 	}
@@ -167,7 +169,7 @@ func seal(v entity.Viewer, keys ...*pb.ProviderKey) []byte {
 
 func unseal(v entity.Viewer, sealed []byte) []*pb.ProviderKey {
 	r := &pb.Refund{}
-	if data, ok := entity.Unseal(v, keyPurpose, sealed); !ok || r.UnmarshalVT(data) != nil {
+	if data, ok := entity.Unseal(v, keyPurpose, sealed); !ok || proto.Unmarshal(data, r) != nil {
 		panic("refunds: a stored key is corrupt")
 	}
 	return r.Keys

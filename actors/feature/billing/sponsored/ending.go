@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -146,7 +148,7 @@ func pollPayments(tx *entity.Tx, _ *pb.PollAdPaymentsRequest) (*pb.PollAdPayment
 // allOrders returns a copy of each of the user's orders.
 func allOrders(v entity.Viewer) (all []*pb.AdOrder) {
 	for _, o := range orders.Scan(v, nil) {
-		all = append(all, o.CloneVT())
+		all = append(all, proto.CloneOf(o))
 	}
 	return all
 }

@@ -227,7 +227,7 @@ func requireOrder(v entity.Viewer, id uint64, statuses ...pb.AdItem_Status) (*pb
 	if !slices.Contains(statuses, orderStatus(v, o)) {
 		return nil, errAdStatusConflict
 	}
-	return o.CloneVT(), nil
+	return proto.CloneOf(o), nil
 }
 
 // deleteAd keeps only the amounts of a paid order, until its refund is done.

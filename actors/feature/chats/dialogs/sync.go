@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -119,7 +121,7 @@ func (s *syncPage) conversations(yield func(entity.Ref) bool) {
 
 // summaryRequest asks whether a conversation has changed. On the first page, s.until may not be known yet,
 // because it arrives with the answers.
-func (s *syncPage) summaryRequest(ref entity.Ref) entity.Message {
+func (s *syncPage) summaryRequest(ref entity.Ref) proto.Message {
 	if s.since.Of(ref) == 0 { // The device does not have the conversation.
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -37,7 +39,7 @@ func purgeLog(tx *entity.Tx, _ *pb.PurgeAdminLogRequest) (*pb.PurgeAdminLogRespo
 }
 
 // audited is a hook that records another feature's event in the admin log.
-func audited[E entity.Message](tx *entity.Tx, event E) error {
+func audited[E proto.Message](tx *entity.Tx, event E) error {
 	act := &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED}
 	switch e := any(event).(type) {
 	case *pb.Pinned:

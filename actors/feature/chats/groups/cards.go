@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -46,7 +48,7 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 		card := cardOf(v, m, moderator || m.Number == me.Number)
 		card.Outranked = conversation.Outranks(v, me, m)
 		if row, ok := conversation.Attributes.Get(v, pb.MemberAttributesKey{Member: m.Number}); ok && (moderator || reader.CanSeeUser(id)) {
-			card.Attributes = row.CloneVT().Attributes
+			card.Attributes = proto.CloneOf(row).Attributes
 		}
 		resp.Members = append(resp.Members, card)
 	}

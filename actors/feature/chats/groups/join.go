@@ -3,6 +3,8 @@ package groups
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -175,7 +177,7 @@ func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 		endInvitation(tx, user)
 		recordReturn(tx, user)
 	}
-	var said entity.Message
+	var said proto.Message
 	switch {
 	case conversation.HidesMembers(tx):
 	case len(users) == 1:

@@ -7,6 +7,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -87,7 +89,7 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	case old.GetDeclined():
 		return nil, errJoinRequestDeclined
 	case old != nil:
-		old = old.CloneVT()
+		old = proto.CloneOf(old)
 		old.Text = req.Text
 		applicants.Put(tx, applicantKey(tx, me), old)
 		return &pb.AskToJoinResponse{}, nil

@@ -4,6 +4,8 @@ import (
 	"iter"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -210,7 +212,7 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 // exitEvent returns the last event for a departing member: said, or the anonymous SubscriberLeft in a
 // channel. A signal would not work, because it can be lost and has no seq to mark the end of the member's
 // readable history.
-func exitEvent(tx *entity.Tx, said entity.Message) entity.Message {
+func exitEvent(tx *entity.Tx, said proto.Message) proto.Message {
 	if conversation.HidesMembers(tx) {
 		return &pb.SubscriberLeft{}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -106,7 +108,7 @@ func usernameLost(tx *entity.Tx, req *pb.GroupUsernameLostRequest) (*pb.GroupUse
 }
 
 // onChatEnded releases the username of a chat that is dissolved or has lost its last member.
-func onChatEnded[E entity.Message](tx *entity.Tx, _ E) error {
+func onChatEnded[E proto.Message](tx *entity.Tx, _ E) error {
 	if conversation.Of(tx).GetUsername() != "" {
 		info := conversation.Info.Edit(tx)
 		releaseUsername(tx, info)
@@ -116,7 +118,7 @@ func onChatEnded[E entity.Message](tx *entity.Tx, _ E) error {
 }
 
 // onMemberExit runs before the member count changes.
-func onMemberExit[E entity.Message](tx *entity.Tx, e E) error {
+func onMemberExit[E proto.Message](tx *entity.Tx, e E) error {
 	if conversation.Of(tx).GetMembers() > 1 {
 		return nil
 	}

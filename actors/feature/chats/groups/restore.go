@@ -3,6 +3,8 @@ package groups
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -13,7 +15,7 @@ import (
 // recallTarget makes the target of a repeated sanction a former member, if the restore has lost their join. The sanction
 // then applies when they join again.
 func recallTarget[Req interface {
-	entity.Message
+	proto.Message
 	GetUserId() string
 }](tx *entity.Tx, req Req) error {
 	if !tx.Caller().Repeated {

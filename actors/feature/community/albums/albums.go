@@ -11,6 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -162,7 +164,7 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 	if _, err := conversation.RequireSender(tx); err != nil {
 		return nil, err
 	}
-	row := a.CloneVT()
+	row := proto.CloneOf(a.AlbumSettings)
 	if req.Shared != nil {
 		row.Shared = *req.Shared
 	}

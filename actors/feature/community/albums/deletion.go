@@ -1,6 +1,8 @@
 package albums
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -40,7 +42,7 @@ func beforeScrubFile(tx *entity.Tx, req *pb.ScrubFileRequest) error {
 func scrubPage(tx *entity.Tx, req *pb.ScrubAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
 	left := maxItems
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}) {
-		entry = entry.CloneVT()
+		entry = proto.CloneOf(entry)
 		if conversation.ScrubFile(conversation.ContentOf(entry.Item), req.Ref) {
 			conversation.AlbumEntries.Put(tx, key, entry)
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -44,7 +46,7 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	row := a.CloneVT()
+	row := proto.CloneOf(a.AlbumSettings)
 	resp := &pb.AddToAlbumResponse{}
 	var refs []string
 	for _, entry := range added {
@@ -202,7 +204,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 		return nil, err
 	}
 	if entry.Caption != req.Caption {
-		entry = entry.CloneVT()
+		entry = proto.CloneOf(entry)
 		entry.Caption = req.Caption
 		entry.EditedAt = tx.Now().UnixMilli()
 		conversation.AlbumEntries.Put(tx, key, entry)

@@ -10,6 +10,8 @@ package comments
 import (
 	"math"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -110,7 +112,7 @@ func create(tx *entity.Tx, parent, root uint64, access *pb.PostAccessResponse) e
 	return nil
 }
 
-func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
+func tellThread(tx *entity.Tx, post uint64, req proto.Message) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.ThreadNumber(tx.Self().ID, post)), req)
 }
 

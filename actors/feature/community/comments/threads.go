@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -110,7 +112,7 @@ func listThreads(v *entity.View, req *pb.ListThreadsRequest) (*pb.ListThreadsRes
 		}
 	}
 	for i, answer := range entity.AskAll[*pb.ThreadResponse](v, asks) {
-		item := answer.Reply.GetThread().CloneVT()
+		item := proto.CloneOf(answer.Reply.GetThread())
 		if answer.Err != nil || item.Replies == 0 && item.Name == "" { // A damaged thread must not hide the others.
 			continue
 		}

@@ -3,6 +3,8 @@ package discovery
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -119,7 +121,7 @@ func beforeSetDelisted(tx *entity.Tx, _ *pb.SetDelistedRequest) error {
 }
 
 // reindexNow updates the listing immediately. Use it for events that are emitted after the rows change.
-func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
+func reindexNow[E proto.Message](tx *entity.Tx, _ E) error {
 	if conversation.IsManaged(conversation.Of(tx)) {
 		publishListing(tx, &pb.DirectoryRef{ConversationId: tx.Self().ID}, listingOf(tx))
 	}
@@ -127,7 +129,7 @@ func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
 }
 
 // reindexLater updates the listing in the next Step. Use it for hooks that run before the rows change.
-func reindexLater[M entity.Message](tx *entity.Tx, _ M) error {
+func reindexLater[M proto.Message](tx *entity.Tx, _ M) error {
 	if indexed.Has(tx, pb.DirectoryListingKey{}) {
 		tx.Continue(&pb.ReviewListingsRequest{})
 	}
@@ -136,7 +138,7 @@ func reindexLater[M entity.Message](tx *entity.Tx, _ M) error {
 
 // beforeMemberChange reindexes the conversation if its rank is stale. It runs before the member count
 // changes, so the rank lags by one member, but most joins cost only one read.
-func beforeMemberChange[M entity.Message](tx *entity.Tx, _ M) error {
+func beforeMemberChange[M proto.Message](tx *entity.Tx, _ M) error {
 	if row, ok := indexed.Get(tx, pb.DirectoryListingKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
 		tx.Continue(&pb.ReviewListingsRequest{})
 	}
@@ -144,7 +146,7 @@ func beforeMemberChange[M entity.Message](tx *entity.Tx, _ M) error {
 }
 
 // beforeMemberExit is like beforeMemberChange, but also reindexes when the last member leaves.
-func beforeMemberExit[M entity.Message](tx *entity.Tx, req M) error {
+func beforeMemberExit[M proto.Message](tx *entity.Tx, req M) error {
 	if conversation.Of(tx).GetMembers() == 1 {
 		return reindexLater(tx, req)
 	}

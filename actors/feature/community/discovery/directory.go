@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -62,7 +64,7 @@ func entryAt(place uint64) pb.DirectoryEntryKey {
 
 func updateDirectory(tx *entity.Tx, req *pb.UpdateDirectoryRequest) (*pb.UpdateDirectoryResponse, error) {
 	what := req.GetWhat()
-	var ask entity.Message = &pb.DirectoryKeysRequest{ConversationId: what.GetConversationId(), Seq: what.GetSeq()}
+	var ask proto.Message = &pb.DirectoryKeysRequest{ConversationId: what.GetConversationId(), Seq: what.GetSeq()}
 	if what.GetUser() != 0 {
 		ask = &pb.PageDirectoryKeysRequest{User: what.User}
 	}

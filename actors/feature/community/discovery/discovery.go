@@ -12,6 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -203,7 +205,7 @@ func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 
 // read loads a hit from its entity. It returns nil if the caller may not see the item.
 func read(v *entity.View, what *pb.DirectoryRef, s *pb.DiscoverRequest) *pb.DiscoveryItem {
-	var ask entity.Message = &pb.ShowDiscoveredRequest{ConversationId: what.ConversationId, Seq: what.Seq, Filter: s}
+	var ask proto.Message = &pb.ShowDiscoveredRequest{ConversationId: what.ConversationId, Seq: what.Seq, Filter: s}
 	if what.User != 0 {
 		ask = &pb.ShowDiscoveredPageRequest{User: what.User, Filter: s}
 	}

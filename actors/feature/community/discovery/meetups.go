@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -63,7 +65,7 @@ func showMeetup(v *entity.View, seq uint64, l *listing) (*pb.DiscoveryItem, erro
 
 // postChanged reindexes the post that e refers to, in case it is a meetup.
 func postChanged[E interface {
-	entity.Message
+	proto.Message
 	GetSeq() uint64
 }](tx *entity.Tx, e E) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_TRIBE {
@@ -77,7 +79,7 @@ func indexMeetup(tx *entity.Tx, seq uint64) {
 }
 
 // tribeChanged reindexes a tribe and schedules the reindexing of all its meetups.
-func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
+func tribeChanged[E proto.Message](tx *entity.Tx, e E) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -40,7 +42,7 @@ func setPage(tx *entity.Tx, req *pb.SetListedPageRequest) (*pb.SetListedPageResp
 	if district != 0 {
 		row.District = district.String()
 	}
-	if row.SizeVT() > 0 {
+	if proto.Size(row) > 0 {
 		pageDetails.Put(tx, row)
 	} else if pageDetails.Has(tx) {
 		pageDetails.Delete(tx)
@@ -117,7 +119,7 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryI
 	}}, nil
 }
 
-func pageChanged[E entity.Message](tx *entity.Tx, _ E) error {
+func pageChanged[E proto.Message](tx *entity.Tx, _ E) error {
 	publishListing(tx, &pb.DirectoryRef{User: tx.Self().ID}, pageListing(tx))
 	return nil
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -139,7 +141,7 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 		return nil, errReservationNotFound
 	}
 	if !old.Arrived {
-		row := old.CloneVT()
+		row := proto.CloneOf(old)
 		row.Arrived = true
 		d.withdraw(tx, member)
 		d.putAnswer(tx, member, row)

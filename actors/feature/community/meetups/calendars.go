@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -152,7 +154,7 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 func recent(v *entity.View, each ...*pb.ListMeetupsRequest) ([]*pb.MeetupItem, error) {
 	withPast := make([]*pb.ListMeetupsRequest, len(each))
 	for i, one := range each {
-		withPast[i] = one.CloneVT()
+		withPast[i] = proto.CloneOf(one)
 		withPast[i].Recent = true
 	}
 	entity.PrefetchTogether(v, func() { collect(v, withPast, maxCalendarDates) }, func() { collect(v, each, maxCalendarDates) })

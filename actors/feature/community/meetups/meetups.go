@@ -270,7 +270,7 @@ func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupRespons
 	if len(coming) == 0 {
 		return nil, errMeetupOver
 	}
-	old := g.CloneVT()
+	old := proto.CloneOf(g.Meetup)
 	address := g.address(tx)
 	title, description := parseText(post)
 	g.Area = or(req.Area, g.Area)
@@ -403,7 +403,7 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, meetup, error) {
 func load(v entity.Viewer, seq uint64) (g meetup, ok bool) {
 	row, ok := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	if _, changes := v.(*entity.Tx); changes {
-		row = row.CloneVT()
+		row = proto.CloneOf(row)
 	}
 	return meetup{row, seq}, ok
 }

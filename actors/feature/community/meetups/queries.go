@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -128,13 +130,13 @@ func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, 
 
 func listRest(v *entity.View, req *pb.ListRestOfMeetupsRequest) (resp *pb.ListMeetupsResponse, err error) {
 	v.Unlimited(func() { // A calendar feed can exceed the smallest policy's budget.
-		resp, err = listPage(v, cmp.Or(req.List, &pb.ListMeetupsRequest{}), maxCalendarDates, maxCalendarBytes, entity.Message.SizeVT)
+		resp, err = listPage(v, cmp.Or(req.List, &pb.ListMeetupsRequest{}), maxCalendarDates, maxCalendarBytes, entity.Size)
 	})
 	return resp, err
 }
 
 // listPage returns a page that ends after maxDates, or once the sizes of its items exceed maxBytes.
-func listPage(v *entity.View, req *pb.ListMeetupsRequest, maxDates uint32, maxBytes int, size func(entity.Message) int) (*pb.ListMeetupsResponse, error) {
+func listPage(v *entity.View, req *pb.ListMeetupsRequest, maxDates uint32, maxBytes int, size func(proto.Message) int) (*pb.ListMeetupsResponse, error) {
 	after, ok := entity.SplitCursor(req.Cursor, len(date{Meetup_Date: &pb.Meetup_Date{}}.position()))
 	if req.Cursor != "" && !ok {
 		return nil, entity.ErrInvalidCursor
@@ -250,7 +252,7 @@ func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb
 		var rest []*pb.ListRestOfMeetupsRequest
 		for i, said := range pages {
 			if page := said.Reply.GetMeetups(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
-				next := each[i].CloneVT()
+				next := proto.CloneOf(each[i])
 				next.Cursor = said.Reply.Cursor
 				next.Limit = uint32(most - len(page))
 				rest = append(rest, &pb.ListRestOfMeetupsRequest{ConversationId: next.ConversationId, List: next})
@@ -266,7 +268,7 @@ func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb
 func truncateToFit(items []*pb.MeetupItem, most int) (first []*pb.MeetupItem, full bool) {
 	left := maxCalendarBytes
 	for i, item := range items {
-		left -= item.SizeVT()
+		left -= proto.Size(item)
 		if left <= 0 || i+1 == most {
 			return items[:i+1], true
 		}

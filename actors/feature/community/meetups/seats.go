@@ -147,7 +147,7 @@ func (d date) hasRoom(t *pb.MeetupTally, people uint32) bool {
 func (d date) promoteWaitlist(tx *entity.Tx, most int) (left int) {
 	for ; most > 0 && d.isUpcoming(tx) && d.tally(tx).Waiting > 0; most-- {
 		member := d.firstWaiting(tx)
-		row := d.answerOf(tx, member).CloneVT()
+		row := proto.CloneOf(d.answerOf(tx, member))
 		row.State = pb.Attendance_GOING
 		row.Guests = min(row.Guests, d.of.Guests)
 		if !d.hasRoom(d.tally(tx), 1+row.Guests) {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -75,7 +77,7 @@ func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 			next = due
 		}
 	}
-	conversation.Meetups.Put(tx, pb.MeetupKey{Seq: g.seq}, g.CloneVT())
+	conversation.Meetups.Put(tx, pb.MeetupKey{Seq: g.seq}, proto.CloneOf(g.Meetup))
 	if next.IsZero() {
 		conversation.OpenMeetups.Delete(tx, pb.OpenMeetupKey{Seq: g.seq})
 		addresses.Delete(tx, g.addressKey())

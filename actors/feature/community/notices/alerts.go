@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -102,7 +104,7 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 // next one alerts immediately. It returns an updated copy of n.
 func acknowledge(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
 	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
-	n = n.CloneVT()
+	n = proto.CloneOf(n)
 	n.AlertAt = 0
 	return n
 }

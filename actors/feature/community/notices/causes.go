@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -67,7 +69,7 @@ func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause)
 	if !slices.ContainsFunc(old.GetCauses(), gone) {
 		return
 	}
-	row := old.CloneVT()
+	row := proto.CloneOf(old)
 	row.Causes = slices.DeleteFunc(row.Causes, gone)
 	if len(row.Causes) > 0 {
 		applyTopCause(row)

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -120,7 +122,7 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 
 // forClient returns a copy of a notice without its internal fields.
 func forClient(row *pb.PostNotice) *pb.PostNotice {
-	row = row.CloneVT()
+	row = proto.CloneOf(row)
 	row.Causes = nil
 	row.AlertAt = 0
 	return row
@@ -150,7 +152,7 @@ func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivityS
 	marked := false
 	for key, row := range user.PostNotices.Scan(tx, nil) {
 		if row.Unread && meant(row.ConversationId, row.Seq) {
-			row = row.CloneVT()
+			row = proto.CloneOf(row)
 			row.Unread, marked = false, true
 			user.PostNotices.Put(tx, key, row)
 		}

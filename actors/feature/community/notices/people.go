@@ -1,6 +1,8 @@
 package notices
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -20,7 +22,7 @@ func markPeopleSeen(tx *entity.Tx, req *pb.MarkPersonNoticesSeenRequest) (*pb.Ma
 	marked := false
 	for key, row := range user.PersonNotices.Scan(tx, nil) {
 		if row.Unread && (req.Through == 0 || row.Seq <= req.Through) {
-			row = row.CloneVT()
+			row = proto.CloneOf(row)
 			row.Unread, marked = false, true
 			user.PersonNotices.Put(tx, key, row)
 		}

@@ -48,7 +48,7 @@ func fitAlbumsAfter(tx *entity.Tx, about, after uint64) {
 	}
 	for _, seq := range related {
 		old := conversation.PostSettings.Edit(tx, pb.PostSettingsKey{Seq: seq})
-		row := old.CloneVT()
+		row := proto.CloneOf(old)
 		conversation.FitAudience(tx, row, tx.Event(seq).By, tx.Event(about))
 		if !proto.Equal(old, row) {
 			conversation.UpdatePostSettings(tx, seq, row)

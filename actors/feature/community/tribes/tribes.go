@@ -397,6 +397,6 @@ func requireModerator(v entity.Viewer) error {
 }
 
 // tell sends a command to another conversation.
-func tell(tx *entity.Tx, id uint64, req entity.Message) {
+func tell(tx *entity.Tx, id uint64, req proto.Message) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, id), req)
 }

@@ -120,7 +120,7 @@ func deliveredThrough(tx *entity.Tx, floor uint64) uint64 {
 }
 
 // onMemberExit erases the messages that waited only for that member. It runs before the member is removed.
-func onMemberExit[E entity.Message](tx *entity.Tx, _ E) error {
+func onMemberExit[E proto.Message](tx *entity.Tx, _ E) error {
 	if states.Has(tx) {
 		continueSoon(tx)
 	}

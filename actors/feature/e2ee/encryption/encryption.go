@@ -6,6 +6,8 @@
 package encryption
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -109,7 +111,7 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 
 // rejectIfEncrypted guards commands that clients replace with encrypted messages, or that have no encrypted
 // form. It leaves non-members to the handler, which does not reveal that the conversation exists.
-func rejectIfEncrypted[Req entity.Message](tx *entity.Tx, _ Req) error {
+func rejectIfEncrypted[Req proto.Message](tx *entity.Tx, _ Req) error {
 	if !conversation.Of(tx).GetEncrypted() {
 		return nil
 	}

@@ -112,7 +112,7 @@ func requireOwnAddress(v entity.Viewer, address string) (*pb.DeviceKeys, error) 
 func today(v entity.Viewer) int64 { return v.Now().Truncate(day).UnixMilli() }
 
 // removeUnlisted deletes the addresses of devices that are no longer signed in.
-func removeUnlisted[E entity.Message](tx *entity.Tx, _ E) error {
+func removeUnlisted[E proto.Message](tx *entity.Tx, _ E) error {
 	if removeAddresses(tx, func(row *pb.DeviceKeys) bool { return !user.Devices.Has(tx, pb.DeviceKey{Device: row.DeviceId}) }) {
 		announce(tx)
 	}

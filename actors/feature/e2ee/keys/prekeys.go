@@ -91,7 +91,7 @@ func take(tx *entity.Tx, req *pb.TakeKeysRequest) (*pb.TakeKeysResponse, error) 
 		if !slices.Contains(req.Addresses, key.Address) {
 			continue
 		}
-		row := old.CloneVT()
+		row := proto.CloneOf(old)
 		dropRestoredKeys(tx, key.Address, row)
 		if k := takeKey(tx, key.Address, row, req.FallbackOnly); k != nil {
 			resp.Keys = append(resp.Keys, &pb.ClaimedKey{UserId: req.UserId, Address: key.Address, Key: k})

@@ -1,6 +1,8 @@
 package accounts
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -28,7 +30,7 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 		}
 	}
 	var files []string
-	next := tx.ErasePerson(who, req.After, func(row entity.Message) {
+	next := tx.ErasePerson(who, req.After, func(row proto.Message) {
 		if entry, ok := row.(*pb.AlbumEntry); ok {
 			files = append(files, conversation.Files(conversation.ContentOf(entry.Item))...)
 		}

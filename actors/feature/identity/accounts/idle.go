@@ -3,6 +3,8 @@ package accounts
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -70,7 +72,7 @@ func idleTTL(v entity.Viewer, account *pb.Account) time.Duration {
 }
 
 // recordActivity updates the account's last-used time, at most once a day.
-func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
+func recordActivity[M proto.Message](tx *entity.Tx, _ M) error {
 	account, ok := user.Accounts.Get(tx)
 	if ok && account.CreatedAt != 0 && account.ErasedAt == 0 && tx.Now().UnixMilli()-account.UsedAt >= day.Milliseconds() {
 		touch(tx, user.Accounts.Edit(tx))
@@ -90,7 +92,7 @@ func recordUse(tx *entity.Tx, req *pb.RecordUseRequest) (*pb.RecordUseResponse, 
 
 // recordAutomatedUse prevents the deletion of an account that only software uses, such as the app's backend. It
 // leaves UsedAt unchanged, because such a call does not prove that the user still has their phone number.
-func recordAutomatedUse[M entity.Message](tx *entity.Tx, _ M) error {
+func recordAutomatedUse[M proto.Message](tx *entity.Tx, _ M) error {
 	account := user.Accounts.Edit(tx)
 	today := tx.Now().Truncate(day).UnixMilli()
 	if account.CreatedAt != 0 && account.ErasedAt == 0 && account.ActedAt != today {

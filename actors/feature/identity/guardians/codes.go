@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -67,7 +69,7 @@ func useCode(tx *entity.Tx, expires int64) bool {
 
 // endCode invalidates the user's code after a block or a sign-out, because the blocked user or the
 // device's holder may have seen it.
-func endCode[E entity.Message](tx *entity.Tx, _ E) error {
+func endCode[E proto.Message](tx *entity.Tx, _ E) error {
 	useCode(tx, validUntil(tx))
 	return nil
 }

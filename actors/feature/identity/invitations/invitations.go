@@ -118,7 +118,7 @@ func afterSignUp(tx *entity.Tx, req proto.Message) error {
 }
 
 // tellCaller reaches the new user from their own entity, or from that of their username.
-func tellCaller(tx *entity.Tx, req entity.Message) {
+func tellCaller(tx *entity.Tx, req proto.Message) {
 	if to := tx.Caller().Ref(); to == tx.Self() {
 		tx.Continue(req)
 	} else {

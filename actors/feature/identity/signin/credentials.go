@@ -7,6 +7,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -150,11 +152,11 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
 	if same(back, c) {
-		c = back.CloneVT()
+		c = proto.CloneOf(back)
 		dropFormerAnchor(tx)
 	} else {
 		own.LastId++
-		c = c.CloneVT()
+		c = proto.CloneOf(c)
 		c.Id = own.LastId
 		c.AddedAt = tx.Now().UnixMilli()
 		if old != nil && !allowsMultiple(c.Method) {

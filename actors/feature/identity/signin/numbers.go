@@ -3,6 +3,8 @@ package signin
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -65,7 +67,7 @@ func replacesOnlyMethod(tx *entity.Tx, req *pb.StoreCredentialRequest) bool {
 // beginNewNumber schedules a phone number change, replacing any pending one.
 func beginNewNumber(tx *entity.Tx, req *pb.StoreCredentialRequest) {
 	end, _ := tx.WaitUntil(tx.MaxNow().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
-	c := req.Proved.Credential.CloneVT()
+	c := proto.CloneOf(req.Proved.Credential)
 	c.AddedAt = end.UnixMilli()
 	c.AddedBy = tx.Caller().Device
 	newNumbers.Put(tx, &pb.NewNumber{Credential: c})

@@ -34,7 +34,7 @@ func expireSignIns(tx *entity.Tx) time.Time {
 	ttl := &ttlChecker{tx: tx}
 	ranks := ttl.rankOldDevices()
 	for key, old := range user.KnownDevices.Scan(tx, nil) {
-		d := old.CloneVT()
+		d := proto.CloneOf(old)
 		if rank, ok := ranks[d.AddedAt]; ok {
 			d.AddedAt = rank
 		}

@@ -11,6 +11,8 @@ import (
 	"cmp"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -187,7 +189,7 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 		return nil, err
 	}
 	other := tx.Person(req.UserId)
-	row := shared(&tx.View, other).CloneVT()
+	row := proto.CloneOf(shared(&tx.View, other))
 	if row == nil {
 		return nil, errEncounterNotFound
 	}
@@ -207,7 +209,7 @@ func receiveWave(tx *entity.Tx, req *pb.ReceiveWaveRequest) (*pb.ReceiveWaveResp
 		row, _ := known.Get(tx, pb.EncounterKey{User: req.WithdrawnBy})
 		other = entity.Caller{User: row.GetUserId(), Number: req.WithdrawnBy}
 	}
-	if row, waves := encounter(tx, other).CloneVT(), req.WithdrawnBy == 0; row != nil && row.WavedAtMe != waves {
+	if row, waves := proto.CloneOf(encounter(tx, other)), req.WithdrawnBy == 0; row != nil && row.WavedAtMe != waves {
 		row.WavedAtMe = waves
 		if !waves {
 			user.Waves.Delete(tx, pb.MutualWaveKey{User: other.Number})

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -55,7 +57,7 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 		}
 	}
 	if len(row.Words) > old {
-		tellPoints(tx, part, row.Words[old:], func(words [][]byte) entity.Message { return &pb.CompareWordsRequest{Part: req.Part, Words: words} })
+		tellPoints(tx, part, row.Words[old:], func(words [][]byte) proto.Message { return &pb.CompareWordsRequest{Part: req.Part, Words: words} })
 		row.Until = part.End().UnixMilli()
 		reported.Put(tx, key, row)
 	}
@@ -78,7 +80,7 @@ func reportingClosed(tx *entity.Tx, part meeting.Part) bool {
 }
 
 // tellPoints groups words by rendezvous entity and sends one request to each entity.
-func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([][]byte) entity.Message) {
+func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([][]byte) proto.Message) {
 	at := map[uint64][][]byte{}
 	for _, word := range words {
 		point := meeting.Word(word).Point(part)
@@ -93,7 +95,7 @@ func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([
 func retractAll(tx *entity.Tx) {
 	me := user.Accounts.Edit(tx).UserId
 	for key, row := range reported.Scan(tx, nil) {
-		tellPoints(tx, meeting.Part(key.Part), row.Words, func(words [][]byte) entity.Message {
+		tellPoints(tx, meeting.Part(key.Part), row.Words, func(words [][]byte) proto.Message {
 			return &pb.RetractWordsRequest{Part: key.Part, Words: words, UserId: me}
 		})
 		reported.Put(tx, key, &pb.ReportedWords{Until: row.Until, Retracted: row.Retracted + uint32(len(row.Words))})

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -190,7 +192,7 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 }
 
 func onMemberExit[E interface {
-	entity.Message
+	proto.Message
 	GetUserId() string
 }](tx *entity.Tx, who E) error {
 	m, _ := conversation.Member(tx, who.GetUserId())
@@ -198,7 +200,7 @@ func onMemberExit[E interface {
 	return nil
 }
 
-func endAllShares[E entity.Message](tx *entity.Tx, _ E) error {
+func endAllShares[E proto.Message](tx *entity.Tx, _ E) error {
 	endIf(tx, func(share) bool { return true })
 	return nil
 }

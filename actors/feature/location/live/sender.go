@@ -3,6 +3,8 @@ package live
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -110,7 +112,7 @@ func endOwnShare(tx *entity.Tx, key pb.OwnLiveShareKey, seq uint64) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.EndLiveRequest{Seq: seq})
 }
 
-func endOwnShares[E entity.Message](tx *entity.Tx, _ E) error {
+func endOwnShares[E proto.Message](tx *entity.Tx, _ E) error {
 	for key, row := range owned.Scan(tx, nil) {
 		endOwnShare(tx, key, row.Seq)
 	}

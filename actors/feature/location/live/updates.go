@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -54,7 +56,7 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 	case old.Source.GetDevice() != tx.Caller().Device:
 		return nil, user.ErrLocationOnOtherDevice
 	}
-	mine := share{key, old.CloneVT()}
+	mine := share{key, proto.CloneOf(old)}
 	mine.row.Point = point
 	mine.row.At = tx.Now().UnixMilli()
 	mine.row.NearM = req.NearM
@@ -148,7 +150,7 @@ func checkProximity(tx *entity.Tx, mine, other share, both []uint64) {
 	metres := geo.DistanceMetres(toPoint(mine.row.Point), toPoint(other.row.Point))
 	begins := updateProximity(tx, mine.row, other.Seq, metres)
 	if other.row.NearM > 0 {
-		theirs := other.row.CloneVT()
+		theirs := proto.CloneOf(other.row)
 		begins = updateProximity(tx, theirs, mine.Seq, metres) || begins
 		shares.Put(tx, other.LiveShareKey, theirs)
 	}

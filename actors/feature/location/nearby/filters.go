@@ -20,7 +20,7 @@ func setFilters(tx *entity.Tx, req *pb.SetNearbyFiltersRequest) (*pb.SetNearbyFi
 	f := cmp.Or(req.Filters, &pb.NearbyFilters{})
 	genders := []string{"man", "non-binary", "woman"} // the preset values of a profile's gender
 	switch err := requireAllowed(tx); {
-	case err != nil && f.SizeVT() > 0:
+	case err != nil && proto.Size(f) > 0:
 		return nil, err
 	case !slices.Contains([]uint32{0, 2, 5, 10, 25}, f.MaxKm):
 		return nil, entity.ErrFieldInvalid.With("filters.max_km", "must be 0, 2, 5, 10 or 25")
@@ -37,7 +37,7 @@ func putFilters(tx *entity.Tx, f *pb.NearbyFilters) {
 	switch {
 	case proto.Equal(filters.Edit(tx), f):
 		return
-	case f.SizeVT() == 0:
+	case proto.Size(f) == 0:
 		filters.Delete(tx)
 	default:
 		filters.Put(tx, f)
@@ -56,7 +56,7 @@ func getFilters(v *entity.View, _ *pb.GetNearbyFiltersRequest) (*pb.GetNearbyFil
 // activeFilters returns a copy of the user's filters, without those that the tenant has turned off.
 func activeFilters(v entity.Viewer) (*pb.NearbyFilters, bool) {
 	f, ok := filters.Get(v)
-	f = f.CloneVT()
+	f = proto.CloneOf(f)
 	if ok && !user.GenderAndInterests.Of(v) {
 		f.Genders = nil
 	}

@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -230,7 +232,7 @@ func currentRow(v entity.Viewer) *pb.NearbyPosition {
 	if row.NextArea != "" && row.NextAt <= v.Now().UnixMilli() {
 		return &pb.NearbyPosition{Area: row.NextArea, Until: row.Until, Device: row.Device}
 	}
-	return row.CloneVT()
+	return proto.CloneOf(row)
 }
 
 // putRow stores the user's position, updates the district indexes if the area changed, and sets the timer. A move
@@ -268,7 +270,7 @@ func parseArea(text string) geo.Area {
 	return area
 }
 
-func hideOnEvent[E entity.Message](tx *entity.Tx, _ E) error {
+func hideOnEvent[E proto.Message](tx *entity.Tx, _ E) error {
 	end(tx)
 	return nil
 }

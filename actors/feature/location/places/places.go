@@ -198,7 +198,7 @@ func review(tx *entity.Tx, unfit uint64) {
 		putRow(tx, nil)
 		announce(tx)
 	default:
-		row = row.CloneVT()
+		row = proto.CloneOf(row)
 		row.Rank = rankOf(conversation.Of(tx).Members)
 		putRow(tx, row)
 	}
@@ -237,13 +237,13 @@ func putRow(tx *entity.Tx, row *pb.PlaceLocation) {
 }
 
 // reviewNow revalidates the place immediately. Use it for events that are emitted after the rows change.
-func reviewNow[E entity.Message](tx *entity.Tx, _ E) error {
+func reviewNow[E proto.Message](tx *entity.Tx, _ E) error {
 	review(tx, 0)
 	return nil
 }
 
 // reviewLater revalidates the place in the next Step. Use it for hooks that run before the rows change.
-func reviewLater[M entity.Message](tx *entity.Tx, _ M) error {
+func reviewLater[M proto.Message](tx *entity.Tx, _ M) error {
 	if placed.Has(tx) {
 		tx.Continue(&pb.RefreshPlaceRequest{})
 	}

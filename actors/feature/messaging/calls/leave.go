@@ -3,6 +3,8 @@ package calls
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -80,7 +82,7 @@ func isDue(v entity.Viewer, deadline int64) bool {
 
 // onMemberExit runs before the member is removed, so the member also receives the change.
 func onMemberExit[E interface {
-	entity.Message
+	proto.Message
 	GetUserId() string
 }](tx *entity.Tx, exit E) error {
 	m, _ := conversation.Member(tx, exit.GetUserId())
@@ -89,7 +91,7 @@ func onMemberExit[E interface {
 	return nil
 }
 
-func endCall[E entity.Message](tx *entity.Tx, _ E) error {
+func endCall[E proto.Message](tx *entity.Tx, _ E) error {
 	switch c := editCall(tx); {
 	case c.AnsweredAt != 0:
 		c.end(tx, pb.CallRecord_COMPLETED)

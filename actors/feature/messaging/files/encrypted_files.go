@@ -5,6 +5,8 @@ import (
 	"crypto/hmac"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -161,7 +163,7 @@ func expireEncrypted(tx *entity.Tx, req *pb.ExpireEncryptedFileRequest) (*pb.Exp
 		dropEncrypted(tx, req.Id, f)
 	default: // The timer fired early, because the clock was set back. The deadlines may be far ahead.
 		expiresAt, uploadUntil := encryptedDeadlines(tx)
-		f = f.CloneVT()
+		f = proto.CloneOf(f)
 		f.ExpiresAt = min(f.ExpiresAt, expiresAt)
 		f.UploadUntil = min(f.UploadUntil, uploadUntil)
 		putEncrypted(tx, req.Id, f)
@@ -178,7 +180,7 @@ func unfinishedEncrypted(tx *entity.Tx, id string) (*pb.EncryptedFile, error) {
 	case isComplete(f):
 		return nil, errUploadAlreadyComplete
 	default:
-		return f.CloneVT(), nil
+		return proto.CloneOf(f), nil
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -26,7 +28,7 @@ type Object struct {
 	MatchesHash func(hash []byte) (bool, error)
 	// Replace returns the request that applies r to the object's row. It is nil for a file that is not in the
 	// blob index.
-	Replace func(r *pb.ObjectReplacement) entity.Message
+	Replace func(r *pb.ObjectReplacement) proto.Message
 
 	reserved string // the name of an unfinished encrypted copy
 }
@@ -215,8 +217,8 @@ func (in *inventory) blobIndex(t entity.Tenant, shard string) error {
 	})
 }
 
-func replaceIn(shard, content string) func(*pb.ObjectReplacement) entity.Message {
-	return func(r *pb.ObjectReplacement) entity.Message {
+func replaceIn(shard, content string) func(*pb.ObjectReplacement) proto.Message {
+	return func(r *pb.ObjectReplacement) proto.Message {
 		return &pb.ReplaceObjectRequest{Shard: shard, Content: content, Replacement: r}
 	}
 }

@@ -3,6 +3,8 @@ package files
 import (
 	"bytes"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -15,7 +17,7 @@ func (in *inventory) dataCopies(t entity.Tenant) error {
 		return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 			for key, part := range trust.CopyParts.ScanAfter(v, nil, last) {
 				o := Object{Tenant: t, Name: part.Object, Key: part.Key, Bytes: part.Bytes, reserved: part.ReservedObject}
-				o.Replace = func(r *pb.ObjectReplacement) entity.Message {
+				o.Replace = func(r *pb.ObjectReplacement) proto.Message {
 					return &pb.ReplacePartObjectRequest{CaseId: ref.ID, CopyId: key.Copy, Attempt: key.Attempt, Index: key.Index, Replacement: r}
 				}
 				if part.Bytes > 0 {

@@ -3,6 +3,8 @@ package files
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -22,7 +24,7 @@ var orphans = entity.TableBy[pb.OrphanedFileKey]()
 func orphanShardOf(v entity.Viewer, ref string) entity.Ref { return blobIndexOf(v, objectOf(v, ref)) }
 
 // tellIndex sends req from an orphan's shard to the shard of its content, which may be the same one.
-func tellIndex(tx *entity.Tx, content string, req entity.Message) {
+func tellIndex(tx *entity.Tx, content string, req proto.Message) {
 	if to := blobIndexOf(tx, content); to != tx.Self() {
 		tx.Tell(to, req)
 	} else {
@@ -64,7 +66,7 @@ func ownCovers(v entity.Viewer, id uint64, ref string) (n uint32) {
 }
 
 func keepOrphan(tx *entity.Tx, req *pb.KeepOrphanRequest) (*pb.OrphanResponse, error) {
-	putOrphan(tx, req.Ref, req.File.CloneVT())
+	putOrphan(tx, req.Ref, proto.CloneOf(req.File))
 	return &pb.OrphanResponse{}, nil
 }
 
@@ -119,7 +121,7 @@ func reviewOrphans(tx *entity.Tx) {
 func reviewOrphansPage(tx *entity.Tx, req *pb.ReviewOrphansRequest) (*pb.OrphanResponse, error) {
 	left := filesBatch
 	for key, f := range orphans.ScanAfter(tx, nil, pb.OrphanedFileKey{Ref: req.After}) {
-		putOrphan(tx, key.Ref, f.CloneVT())
+		putOrphan(tx, key.Ref, proto.CloneOf(f))
 		left--
 		if left == 0 {
 			tx.Continue(&pb.ReviewOrphansRequest{After: key.Ref})

@@ -6,6 +6,8 @@ import (
 	"math"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -211,7 +213,7 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 		if err != nil {
 			return nil, err
 		}
-		facts := f.Metadata.CloneVT()
+		facts := proto.CloneOf(f.Metadata)
 		if awaitsScan(v, f) {
 			facts.Blur = nil // The preview would remain in the message if the scanner rejected the image.
 		}
@@ -276,7 +278,7 @@ func expire(tx *entity.Tx, req *pb.ExpireFileRequest) (*pb.ExpireFileResponse, e
 	if !ok {
 		return &pb.ExpireFileResponse{}, nil
 	}
-	f := old.CloneVT()
+	f := proto.CloneOf(old)
 	f.At = min(f.At, now) // The clock may have been set back since the upload.
 	switch end := endOf(tx, req.Id, f); {
 	case end == 0 || end > now: // The timer fired early.
@@ -301,7 +303,7 @@ func review(tx *entity.Tx, req *pb.ReviewFilesRequest) (*pb.ReviewFilesResponse,
 	left := filesBatch
 	for key, f := range user.Files.ScanAfter(tx, nil, pb.OwnFileKey{Id: req.After}) {
 		if endOf(tx, key.Id, f) != f.Due || f.Counted != (f.State == pb.OwnFile_UPLOADING) {
-			put(tx, key.Id, f.CloneVT())
+			put(tx, key.Id, proto.CloneOf(f))
 		}
 		left--
 		if left == 0 {

@@ -3,6 +3,8 @@ package files
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/limiter"
 	"kith.example/actors/pb"
@@ -189,7 +191,7 @@ func countReceived(tx *entity.Tx, before, after uint64) {
 func countOldFiles(tx *entity.Tx) {
 	space, _ := spaces.Get(tx)
 	if space.GetBytes() > 0 && space.Owner == 0 && ownerOf(tx) != 0 {
-		resizeSpace(tx, space.CloneVT(), 0)
+		resizeSpace(tx, proto.CloneOf(space), 0)
 	}
 	if space.GetUploads() > 0 {
 		tx.Continue(&pb.ReviewFilesRequest{})
@@ -207,7 +209,7 @@ func reviewEncrypted(tx *entity.Tx, req *pb.ReviewEncryptedFilesRequest) (*pb.Re
 	left := filesBatch
 	for key, f := range encryptedFiles.ScanAfter(tx, nil, pb.EncryptedFileKey{Id: req.After}) {
 		if !f.Counted && !isComplete(f) {
-			putEncrypted(tx, key.Id, f.CloneVT())
+			putEncrypted(tx, key.Id, proto.CloneOf(f))
 		}
 		left--
 		if left == 0 {

@@ -7,6 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -172,7 +174,7 @@ func unfinished(tx *entity.Tx, ref string) (uint64, *pb.OwnFile, error) {
 	case f.State != pb.OwnFile_UPLOADING:
 		return 0, nil, errUploadAlreadyComplete
 	}
-	return id, f.CloneVT(), nil
+	return id, proto.CloneOf(f), nil
 }
 
 func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse, error) {
@@ -197,7 +199,7 @@ func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanRespons
 		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(rescanDelay(tx, f)), &pb.RescanFileRequest{Ref: req.Ref})
 		return &pb.RecordScanResponse{}, nil
 	}
-	f = f.CloneVT()
+	f = proto.CloneOf(f)
 	f.State = pb.OwnFile_READY
 	if req.Refused {
 		discard(tx, id, f)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -90,7 +92,7 @@ func (b *batch) authorNumber(a *pb.ImportAuthor) (uint32, error) {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, b.chat), &pb.AddImportedAuthorRequest{Hash: hash, Name: author.Name})
 		}
 	}
-	author = author.CloneVT()
+	author = proto.CloneOf(author)
 	author.Messages++
 	conversation.ImportedAuthors.Put(tx, key, author)
 	if author.UserId != a.UserId && a.UserId != "" {

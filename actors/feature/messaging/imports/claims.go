@@ -1,6 +1,8 @@
 package imports
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -199,7 +201,7 @@ func resetClients(tx *entity.Tx) {
 
 // onMemberExit ends the pending claim of a member who leaves or is removed.
 func onMemberExit[E interface {
-	entity.Message
+	proto.Message
 	GetUserId() string
 }](tx *entity.Tx, exit E) error {
 	if conversation.Of(tx).GetImportState() != nil {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -226,7 +228,7 @@ func copiesKey(v entity.Viewer, seq uint64) pb.ForwardedCopiesKey {
 }
 
 // tellConversation sends a command to a conversation, which may be this one.
-func tellConversation(tx *entity.Tx, conversationID uint64, req entity.Message) {
+func tellConversation(tx *entity.Tx, conversationID uint64, req proto.Message) {
 	if to := entity.Conversation(tx.Self().Tenant, conversationID); to != tx.Self() {
 		tx.Tell(to, req)
 	} else {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -56,7 +58,7 @@ func show(v *entity.View, me *pb.Member, scope entity.ReadScope, seq uint64, pol
 	}
 	tally, _ := tallies.Get(v, pb.PollTallyKey{Seq: seq})
 	if me.Role != pb.Role_ROLE_UNSPECIFIED || scope.Covers(tally.Seq) {
-		item.Result = tally.Result.CloneVT()
+		item.Result = proto.CloneOf(tally.Result)
 		item.Result.Closed = isClosed(poll, tally.Result, v.Now())
 	}
 	if voted || item.Result.GetClosed() || poll.Bot != 0 && poll.Bot == me.Number {

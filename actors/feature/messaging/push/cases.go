@@ -1,11 +1,13 @@
 package push
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
 
-func onSanctionChanged[E entity.Message](tx *entity.Tx, _ E) error {
+func onSanctionChanged[E proto.Message](tx *entity.Tx, _ E) error {
 	alertUnlessSilenced(tx, pb.PushNotice_ACCOUNT_STATUS)
 	return nil
 }

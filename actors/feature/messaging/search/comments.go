@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -198,7 +200,7 @@ func inThread(v *entity.View, ask *pb.SearchPartRequest, post *entity.Event) *pb
 	if err != nil {
 		return &pb.SearchPartResponse{Unindexed: 1}
 	}
-	said = said.CloneVT()
+	said = proto.CloneOf(said)
 	for _, m := range append(said.GetFound(), said.GetStopped()) {
 		if m != nil {
 			m.ThreadId = m.ConversationId

@@ -1,6 +1,8 @@
 package timers
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -15,7 +17,7 @@ var dailyUsage = entity.TableBy[pb.ScheduleQuotaKey]()
 // chargeDailyQuota charges a message to the caller's quota for its due date, or returns an error if that
 // quota is exhausted. It runs on the conversation.
 func chargeDailyQuota(tx *entity.Tx, row *pb.ScheduledMessage) error {
-	due, kib := uint32(row.At/day.Milliseconds()), uint32(row.SizeVT()>>10+1)
+	due, kib := uint32(row.At/day.Milliseconds()), uint32(proto.Size(row)>>10+1)
 	so, err := entity.Ask[*pb.ScheduleQuotaUsedResponse](tx, &pb.ScheduleQuotaUsedRequest{Day: due})
 	if err != nil {
 		return err

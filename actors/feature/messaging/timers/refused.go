@@ -1,6 +1,8 @@
 package timers
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -37,7 +39,7 @@ func hasRefused(v entity.Viewer, member uint32) bool {
 func refuseAllTo(tx *entity.Tx, user uint64) {
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: user})
 	for key, row := range scheduledMessages.Scan(tx, nil) {
-		row = row.CloneVT()
+		row = proto.CloneOf(row)
 		row.RecipientErased = true
 		switch {
 		case key.Member == erased.Number:

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -311,7 +313,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	case predatesReclaim(row, author):
 		remove(tx, key, row)
 	case author.Suspended:
-		refuse(tx, key, row.CloneVT())
+		refuse(tx, key, proto.CloneOf(row))
 	default:
 		dispatch(tx, key, !author.Limited || trust.RequirePrivate(tx) == nil)
 	}

@@ -77,7 +77,7 @@ func appendEntry(tx *entity.Tx, req *pb.AppendAuditRequest) (*pb.AppendAuditResp
 		beginEpoch(tx, head)
 	}
 	if req.Entry != nil {
-		add(tx, head, req.Entry.CloneVT())
+		add(tx, head, proto.CloneOf(req.Entry))
 	}
 	heads.Put(tx, head)
 	return &pb.AppendAuditResponse{}, nil

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -42,7 +44,7 @@ func page(v *entity.View, req *pb.AuditPageRequest) (*pb.ListAuditResponse, erro
 		}
 		scanned++
 		if matches(e) {
-			e = e.CloneVT()
+			e = proto.CloneOf(e)
 			e.Salt = nil
 			found = append(found, e)
 			size = size + entity.EncodedSize(e)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -133,7 +135,7 @@ func apply(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, d 
 // recordDecision adds an entry whose text is the decision's statement.
 func recordDecision(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, entry *pb.CaseEntry, d *pb.CaseDecision) {
 	entry.Text = d.Statement
-	entry.Decision = d.CloneVT()
+	entry.Decision = proto.CloneOf(d)
 	entry.Decision.Statement = ""
 	entry.Decision.BirthDate, entry.Decision.LostUserId = "", "" // The history must not keep this personal data.
 	record(tx, c, reviewer, action+"."+strings.ToLower(d.Outcome.String()), entry)

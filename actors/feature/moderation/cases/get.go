@@ -1,6 +1,8 @@
 package cases
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -77,7 +79,7 @@ func forTribeModerator(minor bool) entryFilter {
 		if e.StaffOnly && e.Type != pb.CaseEntry_REPORT {
 			return nil
 		}
-		e = e.CloneVT()
+		e = proto.CloneOf(e)
 		e.Attachments = nil
 		if e.StaffOnly || minor && e.Party != "" {
 			e.Text = ""
@@ -94,7 +96,7 @@ func forTribeModerator(minor bool) entryFilter {
 
 // forSupport hides the requester's ID. Support staff may be volunteers, and see only what was written to them.
 func forSupport(e *pb.CaseEntry) *pb.CaseEntry {
-	e = e.CloneVT()
+	e = proto.CloneOf(e)
 	e.Party = ""
 	if e.Type == pb.CaseEntry_MESSAGE {
 		e.Author = ""

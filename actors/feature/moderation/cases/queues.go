@@ -3,6 +3,8 @@ package cases
 import (
 	"cmp"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -52,7 +54,7 @@ func queuePage(v *entity.View, req *pb.ListCasesRequest) (*pb.ListCasesResponse,
 			resp.Cursor = entity.JoinCursor(uint64(last.Rank), last.Due, last.Id)
 			break
 		}
-		row = row.CloneVT()
+		row = proto.CloneOf(row)
 		row.About = 0
 		last = key
 		resp.Cases = append(resp.Cases, row)

@@ -46,7 +46,7 @@ func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRespons
 	if escalates || c.LastSeq < maxReportEntries {
 		added := addEvidence(tx, c, req.Evidence) || len(req.Report.Attachments) > 0
 		if added || first || escalates || reporter == "" && !c.Automated {
-			entry := req.Report.CloneVT()
+			entry := proto.CloneOf(req.Report)
 			entry.Type = pb.CaseEntry_REPORT
 			entry.Party = reporter
 			trust.AddEntry(tx, c, entry)
@@ -76,7 +76,7 @@ func needsNewCase(v entity.Viewer, c *pb.Case, req *pb.FileReportRequest) bool {
 func addEvidence(tx *entity.Tx, c *pb.Case, evidence []*pb.CaseEntry) (added bool) {
 	for _, entry := range evidence {
 		if !hasEvidence(tx, entry) {
-			entry = entry.CloneVT()
+			entry = proto.CloneOf(entry)
 			entry.Type = pb.CaseEntry_EVIDENCE
 			added = true
 			trust.AddEntry(tx, c, entry)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -131,11 +133,11 @@ func eraseUsers(tx *entity.Tx, c *pb.Case, users []pb.CaseUserKey) {
 		case isErased(c.About) || isErased(entry.Party) || isErased(entry.Author) && entry.Evidence != nil:
 			trust.DeleteEntry(tx, entry)
 		case isErased(entry.Author):
-			entry = entry.CloneVT()
+			entry = proto.CloneOf(entry)
 			entry.Author = ""
 			trust.Entries.Put(tx, key, entry)
 		case isErased(entry.Evidence.GetImportedBy()):
-			entry = entry.CloneVT()
+			entry = proto.CloneOf(entry)
 			entry.Evidence.ImportedBy = ""
 			trust.Entries.Put(tx, key, entry)
 		}

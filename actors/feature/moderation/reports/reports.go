@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -107,7 +109,7 @@ func collectFromConversation(tx *entity.Tx, req *pb.SendReportRequest) (*pb.File
 	if err != nil {
 		return nil, err
 	}
-	report := quoted.Report.CloneVT()
+	report := proto.CloneOf(quoted.Report)
 	switch {
 	case report.About == tx.Caller().User:
 		return nil, errCannotReportSelf

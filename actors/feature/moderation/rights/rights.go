@@ -105,7 +105,7 @@ func applyRestriction(tx *entity.Tx, c *pb.Case, _ *pb.CaseDecision) error {
 }
 
 // tellSubject sends a command to the user that a case is about.
-func tellSubject(tx *entity.Tx, c *pb.Case, req entity.Message) {
+func tellSubject(tx *entity.Tx, c *pb.Case, req proto.Message) {
 	tx.Tell(entity.User(tx.Self().Tenant, c.About), req)
 }
 

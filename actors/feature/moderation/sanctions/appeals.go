@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -53,7 +55,7 @@ func appeal(tx *entity.Tx, req *pb.AppealSanctionRequest) (*pb.AppealSanctionRes
 	}
 	trust.Open(tx, c)
 	trust.AddParty(tx, c, me)
-	s = s.CloneVT()
+	s = proto.CloneOf(s)
 	s.Reviewer = 0
 	trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_MESSAGE, Author: me, Party: me, Text: req.Text, Sanction: s, Attachments: attachments})
 	for _, entry := range parent.Evidence {
@@ -103,7 +105,7 @@ func appealedCase(v *entity.View, req *pb.AppealedCaseRequest) (*pb.AppealedCase
 		case entry.Type == pb.CaseEntry_DECISION && trust.AboutHash(v, entry.Author) == req.Reviewer:
 			resp.FirstReviewer = entry.Author
 		case entry.Type == pb.CaseEntry_EVIDENCE && len(resp.Evidence) < maxCopiedEvidence:
-			entry = entry.CloneVT()
+			entry = proto.CloneOf(entry)
 			entry.Party = ""
 			resp.Evidence = append(resp.Evidence, entry)
 		}
@@ -164,7 +166,7 @@ func returnContent(tx *entity.Tx, c *pb.Case) {
 	}
 	for key, entry := range trust.Entries.Scan(tx, nil) {
 		if e := entry.Evidence; e != nil && !e.Context && !e.Unverified && (entry.Author == c.About || e.ImportedBy == c.About) {
-			entry = entry.CloneVT()
+			entry = proto.CloneOf(entry)
 			entry.Party = c.About
 			trust.Entries.Put(tx, key, entry)
 		}

@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
@@ -64,7 +66,7 @@ func ofUser(v *entity.View, req *pb.UserSanctionsRequest) (*pb.ListSanctionsResp
 	resp := &pb.ListSanctionsResponse{}
 	resp.Sanctions, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.Sanction) bool) {
 		for i := offset; i < uint64(len(all)); i++ {
-			s := all[i].CloneVT()
+			s := proto.CloneOf(all[i])
 			s.Reviewer = 0
 			s.Appealable = requireAppealable(v, s) == nil
 			if !yield(i+1, s) {
@@ -84,7 +86,7 @@ func find(v *entity.View, req *pb.FindSanctionRequest) (*pb.Sanction, error) {
 }
 
 func impose(tx *entity.Tx, req *pb.ImposeSanctionRequest) (*pb.ImposeSanctionResponse, error) {
-	s := req.Sanction.CloneVT()
+	s := proto.CloneOf(req.Sanction)
 	if !user.Accounts.Has(tx) || isRecordedRemoval(tx, s) || s.Automated && user.ProcessingRestricted(tx) {
 		return &pb.ImposeSanctionResponse{}, nil
 	}
@@ -92,7 +94,7 @@ func impose(tx *entity.Tx, req *pb.ImposeSanctionRequest) (*pb.ImposeSanctionRes
 		s.Statement = ""
 	}
 	trust.AddSanction(tx, s)
-	tx.RepeatAfterRestore(tx.Caller(), &pb.ImposeSanctionRequest{Sanction: s.CloneVT()}) // With its ID, by which it is lifted.
+	tx.RepeatAfterRestore(tx.Caller(), &pb.ImposeSanctionRequest{Sanction: proto.CloneOf(s)}) // With its ID, by which it is lifted.
 	return &pb.ImposeSanctionResponse{}, nil
 }
 

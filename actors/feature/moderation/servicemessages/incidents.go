@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -48,7 +50,7 @@ func notify(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
 }
 
 func publishIncident(tx *entity.Tx, req *pb.PublishIncidentRequest) (*pb.ServiceMessageAck, error) {
-	n := req.Notice.CloneVT()
+	n := proto.CloneOf(req.Notice)
 	h := headingsIn(req.Notice.Language)
 	public := &pb.PublicIncident{At: tx.Now().UnixMilli(), Language: cmp.Or(n.Language, "en"), Sections: []*pb.PublicIncident_Section{
 		{Heading: h.whatHappened, Text: n.WhatHappened},

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -33,7 +35,7 @@ func valid(v entity.Viewer, k *pb.ServerKey) bool {
 func allKeys(v entity.Viewer) (all []*pb.ServerKey) {
 	for _, k := range keys.Scan(v, nil) {
 		if valid(v, k) {
-			all = append(all, k.CloneVT())
+			all = append(all, proto.CloneOf(k))
 		}
 	}
 	slices.SortFunc(all, func(a, b *pb.ServerKey) int { return strings.Compare(a.Name, b.Name) })
@@ -46,7 +48,7 @@ func createKey(tx *entity.Tx, req *pb.CreateKeyRequest) (*pb.CreateKeyResponse, 
 			revoke(tx, old, req.Seconds)
 		}
 	}
-	key := req.Key.CloneVT()
+	key := proto.CloneOf(req.Key)
 	all := allKeys(tx)
 	switch {
 	case !entity.ValidDevice(key.Name) || len(key.Name) > maxKeyNameBytes:

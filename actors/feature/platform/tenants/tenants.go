@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -44,7 +46,7 @@ func create(tx *entity.Tx, req *pb.CreateTenantRequest) (*pb.CreateTenantRespons
 	if err := checkNumber(req.Tenant.GetNumber()); err != nil {
 		return nil, err
 	}
-	row := req.Tenant.CloneVT()
+	row := proto.CloneOf(req.Tenant)
 	count := counts.Edit(tx)
 	name := pb.TenantByNameKey{Name: row.Name}
 	app := pb.TenantByAppKey{Org: row.Org, App: row.App}
@@ -149,7 +151,7 @@ func list(v *entity.View, req *pb.ListTenantsRequest) (*pb.ListTenantsResponse, 
 		}
 		row := edit(v, named.Number)
 		page.Tenants = append(page.Tenants, row)
-		bytes = bytes + row.SizeVT()
+		bytes = bytes + proto.Size(row)
 	}
 	return page, nil
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/phonenumber"
@@ -30,7 +32,7 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if !hasAddressBook(tx) || book.LookAt > tx.Now().UnixMilli() {
 		return nil
 	}
-	book = book.CloneVT()
+	book = proto.CloneOf(book)
 	scheduleRetry(tx, book)
 	books.Put(tx, book)
 	tx.Continue(&pb.LookUpNumbersRequest{})

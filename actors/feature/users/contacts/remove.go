@@ -3,6 +3,8 @@ package contacts
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/phonenumber"
@@ -34,7 +36,7 @@ func removeNumbers(tx *entity.Tx, book *pb.ContactBook, req *pb.ImportContactsRe
 		book.LookAt = 0
 		tx.CancelTimer(nil, &pb.LookUpNumbersRequest{})
 	}
-	books.Put(tx, book.CloneVT())
+	books.Put(tx, proto.CloneOf(book))
 	if len(matched) > 0 {
 		tx.Continue(&pb.DropUnlistedContactsRequest{Users: matched})
 	}

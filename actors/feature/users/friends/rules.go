@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
+	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -82,7 +83,7 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	user.FriendRules.Put(tx, chosen)
 	for key, p := range pending.Scan(tx, nil) {
 		if len(p.Answers) > 0 { // These answers were for the old questions.
-			p = p.CloneVT()
+			p = proto.CloneOf(p)
 			p.Answers = nil
 			pending.Put(tx, key, p)
 		}
