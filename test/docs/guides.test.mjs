@@ -91,8 +91,7 @@ async function followGuide(reader, server) {
 /** community saves the community guide's code, configured for a server, and returns its exports and output. */
 async function community(reader, port) {
   await reader.hasSDK();
-  for (const { name, code } of (await tutorial()).community)
-    await reader.adds(name, code.replace(':8000', `:${port}`));
+  for (const { name, code } of (await tutorial()).community) await reader.adds(name, code.replace(':8000', `:${port}`));
   const guide = await import(`${reader.dir}/community.mjs`);
   const connect = (token) => {
     const client = guide.connect(token);

@@ -86,7 +86,9 @@ func TestInstall_FromGitURL(t *testing.T) {
 		(cd server && go mod init server && go get ` + address + `@v1.0.0 && go build -o ../custom)
 		(cd client && go mod init client && go get ` + address + `/sdk/go@v1.0.0 && go build -o ../go-client)
 		echo {} > package.json
-		npm install --prefer-offline --no-audit "git+file://$PUBLISHED#v1.0.0::path:sdk/typescript"`)
+		git clone -q --depth 1 --branch v1.0.0 https://` + address + ` source
+		make -C source sdk-typescript
+		npm install --prefer-offline --no-audit ./source/bin/kith-sdk.tgz`)
 	if got := user.run("./kith version"); !strings.HasPrefix(got, "kith 1.0.0 ") {
 		t.Errorf("kith version = %q, want 1.0.0", got)
 	}
