@@ -52,6 +52,8 @@ type Options struct {
 	Users map[string]string
 	// CreateUsers adds a user record for each active person in a Slack export whom Users does not map, and maps them.
 	CreateUsers bool
+	// SharedHistory states that Telegram's supergroups showed their history to new members. The export does not tell.
+	SharedHistory bool
 }
 
 // An Export is an open export. OpenFile and Progress can be called while another goroutine iterates over Records.

@@ -31,18 +31,19 @@ const (
 
 // The reasons of a Record.Warning.
 const (
-	ReasonTimeAdjusted      = "time_adjusted"
-	ReasonTimeZoneAssumed   = "time_zone_assumed"
-	ReasonDateOrderGuessed  = "date_order_guessed"
-	ReasonDayPeriodUnknown  = "day_period_unknown"
-	ReasonInvalidEncoding   = "invalid_encoding"
-	ReasonInvalidField      = "invalid_field"
-	ReasonPastedMessage     = "pasted_message"
-	ReasonMembershipUnknown = "membership_unknown"
-	ReasonRejoined          = "rejoined"
-	ReasonTopicUnknown      = "topic_unknown"
-	ReasonReplyNotFound     = "reply_not_found"
-	ReasonFormattingDropped = "formatting_dropped"
+	ReasonTimeAdjusted       = "time_adjusted"
+	ReasonTimeZoneAssumed    = "time_zone_assumed"
+	ReasonDateOrderGuessed   = "date_order_guessed"
+	ReasonDayPeriodUnknown   = "day_period_unknown"
+	ReasonInvalidEncoding    = "invalid_encoding"
+	ReasonInvalidField       = "invalid_field"
+	ReasonPastedMessage      = "pasted_message"
+	ReasonMembershipUnknown  = "membership_unknown"
+	ReasonRejoined           = "rejoined"
+	ReasonTopicUnknown       = "topic_unknown"
+	ReasonReplyNotFound      = "reply_not_found"
+	ReasonFormattingDropped  = "formatting_dropped"
+	ReasonPrivateChannelName = "private_channel_name"
 )
 
 // A Record is one line of the JSON Lines format. Exactly one of its pointers is set, or else Joiners. A message belongs

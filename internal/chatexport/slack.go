@@ -53,7 +53,7 @@ type slackParser struct {
 	roster   *roster
 	users    map[string]*slackUser
 	chats    []*slackChat
-	channels map[string]string     // names by ID
+	channels map[string]*slackChat // by ID
 	unlisted map[string][]textFile // by directory, the days of conversations that no list has
 	problems []Record              // about the lists
 	bytes    int64
@@ -91,6 +91,9 @@ type slackChat struct {
 	days []textFile
 }
 
+// isPrivate returns false for nil, which is a channel that the export does not list.
+func (c *slackChat) isPrivate() bool { return c != nil && (c.list != "channels.json" || c.IsPrivate) }
+
 func (u *slackUser) fullName() string {
 	return cmp.Or(u.Profile.RealName, u.RealName, u.Profile.DisplayName, u.Name, u.ID)
 }
@@ -98,7 +101,7 @@ func (u *slackUser) fullName() string {
 func newSlackParser(e *Export) (parser, error) {
 	p := &slackParser{
 		opts: e.opts, files: e.files, roster: e.roster,
-		users: map[string]*slackUser{}, channels: map[string]string{}, unlisted: map[string][]textFile{},
+		users: map[string]*slackUser{}, channels: map[string]*slackChat{}, unlisted: map[string][]textFile{},
 	}
 	for _, list := range []string{"org_users.json", "users.json"} {
 		err := readSlackList(p, e, list, func(u *slackUser) error {
@@ -113,7 +116,7 @@ func newSlackParser(e *Export) (parser, error) {
 		err := readSlackList(p, e, list, func(c *slackChat) error {
 			c.list = list
 			p.chats = append(p.chats, c)
-			p.channels[c.ID] = c.Name
+			p.channels[c.ID] = c
 			return nil
 		})
 		if err != nil {
@@ -251,7 +254,7 @@ func (p *slackParser) chatRecord(c *slackChat) Record {
 	if creator := p.userOf(c.Creator); slices.Contains(group.MemberIds, creator) {
 		group.OwnerId = creator
 	}
-	readers := Readers{IsPrivate: c.list != "channels.json" || c.IsPrivate}
+	readers := Readers{IsPrivate: c.isPrivate()}
 	return chatRecord(group, isDirect && len(c.Members) == 2, readers)
 }
 

@@ -85,6 +85,7 @@ var (
 		"", "bot_message", "me_message", "thread_broadcast", "reply_broadcast", "file_share", "file_comment", "file_mention",
 		"slackbot_response", "tombstone",
 	}
+	slackChannelLink = regexp.MustCompile(`<#(\w+)`)
 	slackServiceType = regexp.MustCompile(`^(channel|group|bot|app|reminder|message|huddle|sh_room)_|pinned_item$|^joiner_|^tabbed_canvas`)
 )
 
@@ -124,6 +125,9 @@ func (p *slackParser) draftOf(m *slackMessage, file string) *draft {
 	p.writeBlocks(d, m.Blocks, slackLabels(m.Text))
 	if strings.TrimSpace(d.text.String()) == "" { // Beside blocks, Slack uses the text only for notifications.
 		p.markup().write(&d.text, m.Text)
+	}
+	if slices.ContainsFunc(slackChannelLink.FindAllStringSubmatch(m.Text, -1), func(link []string) bool { return p.channels[link[1]].isPrivate() }) {
+		d.warn(ReasonPrivateChannelName, "A link to a private channel is shown without the channel's name.")
 	}
 	hasText := d.text.units > 0
 	for _, a := range m.Attachments {
@@ -284,8 +288,12 @@ func (p *slackParser) resolve(target, label string) (text, kind, value string) {
 		return "@" + p.nameOf(id), "mention", p.userOf(id)
 	case target[0] == '@':
 		return "@" + cmp.Or(label, id), "mention", p.userOf(id)
+	case target[0] == '#' && p.channels[id].isPrivate(): // Slack shows the name only to the channel's members.
+		return "#private-channel", "", ""
+	case target[0] == '#' && p.channels[id] != nil:
+		return "#" + cmp.Or(label, p.channels[id].Name, id), "", ""
 	case target[0] == '#':
-		return "#" + cmp.Or(label, p.channels[id], id), "", ""
+		return "#" + cmp.Or(label, id), "", ""
 	case target[0] == '!':
 		return cmp.Or(label, "@"+id), "", ""
 	case label == "" && !strings.Contains(target, ":"): // Not a URL, but text that a tool did not escape.

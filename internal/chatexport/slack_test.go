@@ -47,3 +47,13 @@ func TestSlack_RejectsAnArchiveWithAnotherLayout(t *testing.T) {
 		t.Errorf("Open = %v, want errNoSlackMessages", err)
 	}
 }
+
+func TestSlack_HidesTheNamesOfPrivateChannels(t *testing.T) {
+	e := must(Open(writeZIP(t, "export.zip", map[string]string{
+		"channels.json":           `[{"id":"C1","name":"general"}]`,
+		"groups.json":             `[{"id":"G1","name":"layoffs"}]`,
+		"general/2024-01-01.json": `[{"ts":"1.5","user":"U1","text":"<#C1> <#G1> <#G1|layoffs>"}]`,
+	}), Options{}))
+	defer e.Close()
+	wantRecords(t, recordsOf(e), `"general"`, `"#general #private-channel #private-channel"`, `"warning"…private_channel_name`, `"layoffs"`)
+}

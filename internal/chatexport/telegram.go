@@ -23,6 +23,9 @@ const (
 // TelegramPeerPrefix starts the source ID of a Telegram chat with one user.
 const TelegramPeerPrefix = "telegram:user"
 
+// TelegramBasicGroupPrefix starts the source ID of a Telegram group that is not a supergroup.
+const TelegramBasicGroupPrefix = "telegram:chat"
+
 // telegramParser reads the result.json of Telegram Desktop, for one chat or a whole account. The format is defined by
 // export_output_json.cpp in github.com/telegramdesktop/tdesktop.
 type telegramParser struct {
@@ -143,8 +146,8 @@ func (p *telegramParser) survey(s *jsonStream, chat *telegramChat, inAccount boo
 func (c *telegramChat) isOneToOne() bool { return c.kind == "personal_chat" || c.kind == "bot_chat" }
 
 // hidesHistory reports whether a new member may have missed the earlier messages. The export lacks a supergroup's setting.
-func (c *telegramChat) hidesHistory() bool {
-	return c.kind == "private_group" || c.kind == "private_supergroup"
+func (p *telegramParser) hidesHistory(c *telegramChat) bool {
+	return c.kind == "private_group" || c.kind == "private_supergroup" && !p.opts.SharedHistory
 }
 
 func (c *telegramChat) peer() string { return "user" + string(c.id) }
@@ -172,7 +175,7 @@ func (p *telegramParser) chatRecord(c *telegramChat) Record {
 		group.SourceId = "telegram:" + c.peer()
 		group.Name = "Saved Messages"
 	case c.kind == "private_group":
-		group.SourceId = "telegram:chat" + string(c.id)
+		group.SourceId = TelegramBasicGroupPrefix + string(c.id)
 	default:
 		group.SourceId = "telegram:channel" + string(c.id)
 	}
@@ -180,7 +183,7 @@ func (p *telegramParser) chatRecord(c *telegramChat) Record {
 	group.MemberIds = usersOf(members, p.roster.userOf)
 	readers.Late = slices.DeleteFunc(readers.Late, func(user string) bool { return slices.Contains(group.MemberIds, user) })
 	// A join at the start of this export can be in the middle of one that was imported earlier.
-	group.HistoryHidden = c.hidesHistory() && slices.ContainsFunc(c.members.authors, func(id string) bool {
+	group.HistoryHidden = p.hidesHistory(c) && slices.ContainsFunc(c.members.authors, func(id string) bool {
 		return p.roster.userOf(id) != "" && c.members.joinOf(id).line != 0
 	})
 	if creator := p.roster.userOf(c.members.creator); slices.Contains(group.MemberIds, creator) {
@@ -203,7 +206,7 @@ func (p *telegramParser) membersOf(c *telegramChat) (members []string, readers R
 	case c.kind == "replies" || c.kind == "verification_codes":
 		return []string{p.holder}, Readers{IsPrivate: true}
 	}
-	members, late, former := c.members.split(c.hidesHistory())
+	members, late, former := c.members.split(p.hidesHistory(c))
 	readers = Readers{IsPrivate: true, Former: usersOf(former, p.roster.userOf), Late: usersOf(late, p.roster.userOf)}
 	switch {
 	case strings.HasPrefix(string(c.kind), "public_"):

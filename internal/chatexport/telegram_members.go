@@ -114,7 +114,7 @@ func (c *telegramChat) joinRecords(users []string, place telegramPlace) []Record
 	records := []Record{{Joiners: users}}
 	if c.kind == "private_supergroup" {
 		detail := strings.Join(users, ", ") + " joined here, and cannot read the earlier messages. If the group showed its history to new " +
-			"members, change its type in result.json to public_supergroup before you import. It stays private in Kith."
+			"members, import it with --shared-history."
 		records = append(records, Record{Warning: &Note{Location: place.String(), Reason: ReasonMembershipUnknown, Detail: detail}})
 	}
 	return records

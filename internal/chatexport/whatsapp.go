@@ -41,6 +41,7 @@ type whatsAppParser struct {
 	// The first pass sets these.
 	order          int
 	title          string
+	groupName      string // the author of a group's notices on iOS, or ""
 	identity       string // identifies the chat by its first message
 	members        *whatsAppMembers
 	labels         map[string]int // how often each possible label of an attachment occurs
@@ -65,6 +66,9 @@ func newWhatsAppParser(e *Export, name string) (parser, error) {
 	}
 	p := &whatsAppParser{textFile: file, opts: e.opts, roster: e.roster, members: newWhatsAppMembers(e.roster.users), labels: map[string]int{}}
 	if err := p.findLineEnding(); err != nil {
+		return nil, err
+	}
+	if err := p.findGroupName(); err != nil {
 		return nil, err
 	}
 	return p, p.survey()

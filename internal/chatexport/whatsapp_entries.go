@@ -21,6 +21,7 @@ type entry struct {
 	timestamp  timestamp
 	marked     bool   // whether the line starts with a direction mark, which iOS writes for attachments
 	author     string // empty for a notice on Android
+	isGroup    bool   // whether the author is the group itself, under which iOS writes some notices
 	body       string
 	pastedLine int    // the first line of the body that looks like a message, or 0
 	pastedAt   int    // the offset in body of the first such line that has the file's own layout, or 0
@@ -60,6 +61,30 @@ func (p *whatsAppParser) findLineEnding() error {
 	return err
 }
 
+// findGroupName sets p.groupName. iOS attributes its first notice to the chat, which is a group if two others write in it.
+func (p *whatsAppParser) findGroupName() error {
+	var chat, other string
+	err := p.eachEntry(func(e *entry) error {
+		switch {
+		case chat == "" && (e.author == "" || e.origin() != notice || !encryptionNotice.MatchString(e.body)):
+			return errStopped
+		case chat == "":
+			chat = e.author
+		case e.author == "" || e.author == chat || e.author == other:
+		case other == "":
+			other = e.author
+		default:
+			p.groupName = chat
+			return errStopped
+		}
+		return nil
+	})
+	if errors.Is(err, errStopped) {
+		return nil
+	}
+	return err
+}
+
 // partialTimestamp matches the beginning of a timestamp.
 var partialTimestamp = regexp.MustCompile(`^\[?\d{1,4}[-./]\d{1,2}[-./]\d{1,4},? \d{0,2}[:.]?\d{0,2}$|^\[[\d/.:, -]+$`)
 
@@ -89,6 +114,7 @@ func (p *whatsAppParser) eachEntry(visit func(*entry) error) error {
 			layout = s.layout
 			e := &entry{line: l.number, timestamp: s, marked: strings.HasPrefix(text, leftToRight) || strings.HasPrefix(text, rightToLeft)}
 			e.author, text = cutAuthor(rest)
+			e.isGroup = p.groupName != "" && e.author == p.groupName
 			err = finish(e)
 		case l.unterminated && !isInside && strings.HasPrefix(text, "[") == (layout.end == "]") && partialTimestamp.MatchString(text):
 			return finish(&entry{line: l.number, cut: true, problem: "The file ends in the middle of a message."})

@@ -28,6 +28,8 @@ type whatsAppMembers struct {
 	hasMappings bool
 	lastMessage int // the line of the latest message, or 0
 
+	exporterLeftLine int // the latest notice that says that the person who exported the chat has left, or 0
+
 	notices        int
 	hasGroupNotice bool // whether a notice is of a kind that only groups have
 }
@@ -142,8 +144,15 @@ func (ms *whatsAppMembers) addNotice(e *entry) {
 	if !ms.hasMappings && ms.notices > maxGroupNotices {
 		return
 	}
-	named, words := ms.cutNames(norm.NFC.String(cleanName(e.body[:min(len(e.body), maxNoticeBytes)])))
+	text := norm.NFC.String(cleanName(e.body[:min(len(e.body), maxNoticeBytes)]))
+	named, words := ms.cutNames(text)
 	meaning := meaningOf(words)
+	if meaning == unrelated && numberChange.MatchString(text) { // The old number may have joined late.
+		meaning = unknownMeaning
+	}
+	if exporterDeparture.MatchString(text) {
+		ms.exporterLeftLine = e.line
+	}
 	if !ms.hasGroupNotice && ms.notices <= maxGroupNotices && (meaning > unrelated || hasStem(words, creationStems)) {
 		ms.hasGroupNotice = e.origin() == notice && !encryptionNotice.MatchString(words)
 	}
@@ -246,6 +255,10 @@ func (ms *whatsAppMembers) joiners(userOf func(string) string) map[int][]string 
 
 // warnings returns a record for each mapped author whose membership is a guess, or is shorter than it was in WhatsApp.
 func (ms *whatsAppMembers) warnings(userOf func(string) string) (all []Record) {
+	if ms.hasMappings && ms.exporterLeftLine > ms.lastMessage {
+		const detail = "The person who exported the chat left here, but the export does not name them. Do not map them, or they become a member again."
+		all = append(all, Record{Warning: &Note{Location: line{number: ms.exporterLeftLine}.location(), Reason: ReasonMembershipUnknown, Detail: detail}})
+	}
 	for _, name := range ms.authors {
 		warn := func(number int, reason, format string) {
 			all = append(all, Record{Warning: &Note{Location: line{number: number}.location(), Reason: reason, Detail: fmt.Sprintf(format, name)}})

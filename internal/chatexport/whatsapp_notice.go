@@ -32,6 +32,10 @@ var (
 		`(?:Llamada(?: de voz)?|Videollamada) perdida|Esperando (?:este|el) mensaje|ubicación en tiempo real compartida|` +
 		`Chamada de (?:voz|vídeo) perdida|Aguardando (?:esta )?mensagem|localização em tempo real compartilhada|` +
 		`Appel (?:vocal|vidéo) manqué|(?:Chiamata vocale|Videochiamata) persa|Gemiste (?:spraak|video)oproep|Пропущенный (?:аудио|видео)звонок)\.?$`)
+	// numberChange matches a notice with two phone numbers, in any language.
+	numberChange = regexp.MustCompile(`\+\d[\d ()-]{6,}.*\+\d[\d ()-]{6,}`)
+	// exporterDeparture matches the English notices that say that the person who exported the chat has left.
+	exporterDeparture = regexp.MustCompile(`^You (?:left|were removed)$| removed you$`)
 	// markedNotice matches the notices of iOS that do not name their subject. They start with a direction mark.
 	markedNotice = regexp.MustCompile(`^(?:(?:Missed |Silenced )?(?i:(?:group )?(?:voice|video) call)(?:$|[.,])|Messages (?:and calls|to this \w+) are |` +
 		`You (?:left$|were added$|created (?:this )?group|changed (?:the|this) (?:group|subject)|pinned a message|(?:un)?blocked this|turned o(?:n|ff) disappearing))`)
@@ -58,9 +62,9 @@ func (e *entry) origin() origin {
 	// Polls, locations and attachments can also start with the mark.
 	case strings.ContainsAny(e.body, "\n<") || strings.Contains(text, "://") || omittedText.MatchString(text):
 		return typed
-	case markedNotice.MatchString(text) || namesAuthor && meaningOf(withoutQuotes(strings.ReplaceAll(text, e.author, ""))) != unknownMeaning:
+	case markedNotice.MatchString(text) || (namesAuthor || e.isGroup) && meaningOf(withoutQuotes(strings.ReplaceAll(text, e.author, ""))) != unknownMeaning:
 		return notice
-	case namesAuthor || strings.HasPrefix(e.body, leftToRight):
+	case namesAuthor || e.isGroup || strings.HasPrefix(e.body, leftToRight):
 		return probableNotice
 	}
 	return typed // Keyboards insert the right-to-left mark too.

@@ -37,6 +37,7 @@ func TestWhatsApp_ShowsTheTextOfProbableNotices(t *testing.T) {
 func TestWhatsApp_LeavesOutFormerMembers(t *testing.T) {
 	const android = "2024-03-14 09:00 - Ann: a\n2024-03-14 09:01 - Bob: b\n2024-03-14 09:02 - Cy: c\n"
 	const iOS = "[14.3.2024, 9:00:00] Ann: a\n[14.3.2024, 9:01:00] Bob: b\n[14.3.2024, 9:02:00] Cy: c\n"
+	const hebrew = "[14.3.2024, 8:00:00] Club: ¬ההודעות והשיחות מוצפנות מקצה לקצה.\n" + iOS
 	for _, c := range []struct {
 		chat    string
 		members string
@@ -45,6 +46,11 @@ func TestWhatsApp_LeavesOutFormerMembers(t *testing.T) {
 		{iOS + "[14.3.2024, 9:03:00] Bob: ¬Bob יצא/ה", "ann cy", ""},
 		{iOS + "[14.3.2024, 9:03:00] Cy: ^Cy changed the group name to “Two weeks left”", "ann bob cy", ""},
 		{iOS + "[14.3.2024, 9:03:00] Cy: ^Ann removed Cy", "ann bob", ""},
+		{hebrew + "[14.3.2024, 9:03:00] Club: ¬Bob יצא/ה", "ann cy", ""},
+		{hebrew + "[14.3.2024, 9:03:00] Club: ¬Ann צירף/ה את Di\n[14.3.2024, 9:04:00] Di: hi", "ann bob cy", ""},
+		{android + "2024-03-14 09:03 - +44 7700 900123 changed to +44 7700 900999\n2024-03-14 09:04 - +44 7700 900999: hi", "ann bob cy", "+44"},
+		{android + "2024-03-14 09:03 - Ann removed you", "ann bob cy", "The"},
+		{android + "2024-03-14 09:03 - You left\n2024-03-14 09:04 - Ann: d", "ann bob cy", ""},
 		{android + "2024-03-14 09:03 - Bob lämnade\n2024-03-14 09:04 - Ann tog bort Cy", "ann", ""},
 		{android + `2024-03-14 09:03 - Ann changed the subject from "a" to "Bob left"`, "ann bob cy", ""},
 		{android + "2024-03-14 09:03 - Bob a été retiré(e)", "ann cy", ""},
@@ -59,7 +65,7 @@ func TestWhatsApp_LeavesOutFormerMembers(t *testing.T) {
 		{android + "2024-03-14 09:03 - Bob Ray: hi\n2024-03-14 09:04 - Bob Ray left", "ann bob cy", ""},
 		{android + "2024-03-14 09:03 - Ann added Di\n2024-03-14 09:04 - Di: hi", "ann bob cy", ""},
 	} {
-		users := map[string]string{"Ann": "ann", "Bob": "bob", "Cy": "cy", "Di": "di"}
+		users := map[string]string{"Ann": "ann", "Bob": "bob", "Cy": "cy", "Di": "di", "+44 7700 900999": "ed"}
 		records := parseText(withMarks(c.chat), Options{Users: users})
 		var warned []string
 		for _, r := range records {

@@ -30,17 +30,18 @@ import (
 type ImportCmd struct {
 	Path string `arg:"" help:"The export: a file, a directory or a ZIP file."`
 
-	Format      string   `enum:",jsonl,telegram,whatsapp,slack" default:"" placeholder:"NAME" help:"The export's format: jsonl, telegram, whatsapp or slack. Default: detect it."`
-	DryRun      bool     `name:"dry-run" help:"List the chats, the authors and what would be skipped. Needs no server."`
-	Owner       string   `placeholder:"USER" help:"Owner of the groups: an @username or a user ID. Slack and JSON Lines exports keep the owners that they name, and a private chat goes to one of its mapped members."`
-	User        []string `sep:"none" placeholder:"AUTHOR=USER" help:"Attribute an author's messages to an @username or a user ID. AUTHOR is an ID or a name from --dry-run. Can be repeated."`
-	UsersFile   string   `name:"users-file" placeholder:"FILE" help:"File with one AUTHOR=USER on each line."`
-	CreateUsers bool     `name:"create-users" help:"Create a user for each active, unmapped person in a Slack export. Only if your backend signs users in."`
-	Recreate    bool     `help:"Import the groups that were deleted since an earlier run again, as new groups."`
-	DateOrder   string   `name:"date-order" enum:",dmy,mdy,ymd" default:"" placeholder:"ORDER" help:"Order of day, month and year in a WhatsApp export: dmy, mdy or ymd. Default: infer it."`
-	TimeZone    string   `name:"time-zone" placeholder:"ZONE" help:"Time zone of times that have none, such as Europe/Berlin. Default: this machine's."`
-	Report      string   `placeholder:"FILE" help:"Write every skipped item and warning to this file, as JSON Lines."`
-	JSON        bool     `name:"json" help:"Print the result as one line of JSON."`
+	Format        string   `enum:",jsonl,telegram,whatsapp,slack" default:"" placeholder:"NAME" help:"The export's format: jsonl, telegram, whatsapp or slack. Default: detect it."`
+	DryRun        bool     `name:"dry-run" help:"List the chats, the authors and what would be skipped. Needs no server."`
+	Owner         string   `placeholder:"USER" help:"Owner of the groups: an @username or a user ID. Slack and JSON Lines exports keep the owners that they name, and a private chat goes to one of its mapped members."`
+	User          []string `sep:"none" placeholder:"AUTHOR=USER" help:"Attribute an author's messages to an @username or a user ID. AUTHOR is an ID or a name from --dry-run. Can be repeated."`
+	UsersFile     string   `name:"users-file" placeholder:"FILE" help:"File with one AUTHOR=USER on each line."`
+	CreateUsers   bool     `name:"create-users" help:"Create a user for each active, unmapped person in a Slack export. Only if your backend signs users in."`
+	Recreate      bool     `help:"Import the groups that were deleted since an earlier run again, as new groups."`
+	SharedHistory bool     `name:"shared-history" help:"State that a Telegram supergroup showed its history to new members, so that late joiners read all of it."`
+	DateOrder     string   `name:"date-order" enum:",dmy,mdy,ymd" default:"" placeholder:"ORDER" help:"Order of day, month and year in a WhatsApp export: dmy, mdy or ymd. Default: infer it."`
+	TimeZone      string   `name:"time-zone" placeholder:"ZONE" help:"Time zone of times that have none, such as Europe/Berlin. Default: this machine's."`
+	Report        string   `placeholder:"FILE" help:"Write every skipped item and warning to this file, as JSON Lines."`
+	JSON          bool     `name:"json" help:"Print the result as one line of JSON."`
 
 	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the address and data directory. Default: $$KITH_CONFIG."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir; default: data)."`
@@ -203,7 +204,14 @@ func (c *ImportCmd) open(users map[string]string, in io.Reader, status io.Writer
 	if err != nil {
 		return nil, usage(fmt.Sprintf("unknown --time-zone %q; use a name such as Europe/Berlin or UTC", c.TimeZone))
 	}
-	opts := chatexport.Options{Format: c.Format, DateOrder: c.DateOrder, TimeZone: zone, Users: users, CreateUsers: c.CreateUsers}
+	opts := chatexport.Options{
+		Format:        c.Format,
+		DateOrder:     c.DateOrder,
+		TimeZone:      zone,
+		Users:         users,
+		CreateUsers:   c.CreateUsers,
+		SharedHistory: c.SharedHistory,
+	}
 	export, err := chatexport.Open(c.Path, opts)
 	if !errors.Is(err, chatexport.ErrAmbiguousDateOrder) {
 		return export, err

@@ -48,14 +48,12 @@ func (im *importer) holdsOtherChat(ctx context.Context, readers chatexport.Reade
 	if err := im.createGroup(ctx, c.group, nil); err != nil || c.Created {
 		return false, err
 	}
-	users := slices.Concat(c.members, readers.Late, readers.Former, []string{c.group.OwnerId, cmp.Or(im.opts.Owner, c.group.OwnerId)})
-	slices.Sort(users)
-	members, err := im.membersAmong(ctx, slices.Compact(users))
+	members, err := im.membersAmong(ctx, c.knownUsers(readers, cmp.Or(im.opts.Owner, c.group.OwnerId)))
 	if err != nil || im.sample == nil { // Each Telegram account numbers its messages, so they cannot be compared.
 		return err == nil && len(members) == 0, err
 	}
-	var group pb.FindImportedResponse
-	if err := im.server.call(ctx, "Imports.Find", &pb.FindImportedRequest{ConversationId: c.ConversationID}, &group); err != nil {
+	group, err := im.countImported(ctx)
+	if err != nil {
 		return false, err
 	}
 	var sourceIDs []string
@@ -86,4 +84,25 @@ func (im *importer) holdsOtherChat(ctx context.Context, readers chatexport.Reade
 	continuesGroup := knowsAllMembers && (len(authors) > 1 || hasAllOfGroup)
 	isSame := len(authors) >= minGroupAuthors || hasSamePeople && (hasAllOfExport || continuesGroup)
 	return !isSame, nil
+}
+
+// isNumberedByAccount reports whether the IDs of the current chat's messages depend on who exported it. In Telegram, only
+// supergroups and channels have numbers of their own.
+func (im *importer) isNumberedByAccount() bool {
+	group := im.chat.group
+	return im.export.Format() == chatexport.Telegram && (group == nil ||
+		strings.HasPrefix(group.SourceId, chatexport.TelegramPeerPrefix) || strings.HasPrefix(group.SourceId, chatexport.TelegramBasicGroupPrefix))
+}
+
+// requireKnownStart fails if the conversation has imported messages, but not the export's first one. With another
+// account's numbers, the import would repeat messages, and mistake new ones for duplicates.
+func (im *importer) requireKnownStart(ctx context.Context, first *pb.ImportMessage) error {
+	im.chat.needsKnownStart = false
+	var resp pb.FindImportedResponse
+	req := &pb.FindImportedRequest{ConversationId: im.chat.ConversationID, SourceIds: []string{first.SourceId}}
+	err := im.server.call(ctx, "Imports.Find", req, &resp)
+	if err != nil || resp.ImportedMessages == 0 || !slices.Contains(resp.Seqs, 0) {
+		return err
+	}
+	return cmp.Or(im.setLock(ctx, false), error(errOtherNumbering))
 }

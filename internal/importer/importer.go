@@ -57,6 +57,7 @@ type importer struct {
 	sample []sampled // nil unless the export's source ID can be that of another chat
 
 	chat      *chat                        // nil before the first conversation
+	checked   map[uint64]bool              // the groups whose members this run has checked
 	uploaders map[string]bool              // the accounts that are known to exist
 	locations map[*pb.ImportMessage]string // of the current conversation's messages that have no result yet
 }
@@ -65,7 +66,13 @@ type importer struct {
 // the next one. An error means that the import stopped early, for example at a full quota. It wraps a
 // *transport.Error if the server rejected a request. The summary is never nil.
 func Run(ctx context.Context, export *chatexport.Export, opts Options) (*Summary, error) {
-	im := &importer{tally: newTally(opts), server: newServer(opts.URL, opts.Key), export: export, uploaders: map[string]bool{}}
+	im := &importer{
+		tally:     newTally(opts),
+		server:    newServer(opts.URL, opts.Key),
+		export:    export,
+		checked:   map[uint64]bool{},
+		uploaders: map[string]bool{},
+	}
 	defer im.server.client.CloseIdleConnections()
 	if export.Format() == chatexport.WhatsApp {
 		im.sample = sampleOf(export)
@@ -184,8 +191,20 @@ func (im *importer) failChat(err error) error {
 
 // These errors have the server's type, so that they fail only their own conversation.
 var (
-	errOwnerRequired = &transport.Error{Code: "invalid", Reason: "owner_required", Message: "the export names no owner for this group; pass --owner"}
-	errGroupDeleted  = &transport.Error{Code: "conflict", Reason: "import_target_deleted", Message: "this group was deleted after an import; pass --recreate"}
+	errOwnerRequired  = &transport.Error{Code: "invalid", Reason: "owner_required", Message: "the export names no owner for this group; pass --owner"}
+	errGroupDeleted   = &transport.Error{Code: "conflict", Reason: "import_target_deleted", Message: "this group was deleted after an import; pass --recreate"}
+	errUnknownMembers = &transport.Error{
+		Code:   "conflict",
+		Reason: "unknown_members",
+		Message: "the group has members whom this export does not show, and they would read its new messages; " +
+			"export the whole chat and map them, or remove them from the group",
+	}
+	errOtherNumbering = &transport.Error{
+		Code:   "conflict",
+		Reason: "other_numbering",
+		Message: "the chat was imported from an export with another start, and each Telegram account numbers its messages differently; " +
+			"export the whole chat from the same account",
+	}
 	errTooManyCopies = &transport.Error{Code: "conflict", Reason: "too_many_copies", Message: "too many groups were imported with this chat's name and start"}
 )
 
@@ -201,9 +220,10 @@ func (im *importer) openChat(ctx context.Context, r chatexport.Record) (err erro
 	if err == nil {
 		err = im.findAbsent(ctx, r)
 	}
-	if err != nil {
+	if err != nil || im.chat.hasUnknownMembers {
 		return err
 	}
+	im.chat.needsKnownStart = im.isNumberedByAccount()
 	return im.setLock(ctx, true)
 }
 
@@ -216,6 +236,9 @@ func (im *importer) openGroup(ctx context.Context, req *pb.ImportGroupRequest, r
 	for next := 2; next <= maxCopies+1; next++ {
 		isOther, err := im.holdsOtherChat(ctx, readers)
 		if err == nil && !isOther {
+			err = im.findUnknownMembers(ctx, readers)
+		}
+		if err == nil && !isOther && !im.chat.hasUnknownMembers {
 			err = im.createGroup(ctx, req, members)
 		}
 		isDeleted := asRejection(err) != nil && asRejection(err).Reason == errGroupDeleted.Reason

@@ -15,6 +15,9 @@ func (im *importer) addJoiners(ctx context.Context, users []string) error {
 		return err
 	}
 	c := im.chat
+	if c.hasUnknownMembers {
+		return nil
+	}
 	c.joinedAhead = slices.DeleteFunc(c.joinedAhead, func(user string) bool { return slices.Contains(users, user) })
 	return im.createGroup(ctx, c.group, users)
 }
@@ -31,6 +34,46 @@ func (im *importer) findAbsent(ctx context.Context, r chatexport.Record) (err er
 	return err
 }
 
+// findUnknownMembers sets hasUnknownMembers if the export restricts who reads the group, and does not account for each
+// member of an earlier run. They may have left without a trace, for example under another name. It adds no member, but
+// creates the group if there is none.
+func (im *importer) findUnknownMembers(ctx context.Context, readers chatexport.Readers) error {
+	c := im.chat
+	listsMembers := im.export.Format() == chatexport.JSONLines && len(c.members) > 0
+	if !readers.IsPrivate && !listsMembers {
+		return nil
+	}
+	if err := im.createGroup(ctx, c.group, nil); err != nil {
+		return err
+	}
+	if c.Created || im.checked[c.ConversationID] { // A JSON Lines file can repeat a group, with more members.
+		im.checked[c.ConversationID] = true
+		return nil
+	}
+	known, err := im.membersAmong(ctx, c.knownUsers(readers))
+	if err != nil {
+		return err
+	}
+	group, err := im.countImported(ctx)
+	c.hasUnknownMembers = len(known) < int(group.GetMembers())
+	im.checked[c.ConversationID] = !c.hasUnknownMembers
+	return err
+}
+
+// knownUsers returns each user whom the export shows in the group at some time, and the others, without duplicates.
+func (c *chat) knownUsers(readers chatexport.Readers, others ...string) []string {
+	users := slices.Concat(c.members, readers.Late, readers.Former, others, []string{c.group.OwnerId})
+	slices.Sort(users)
+	return slices.Compact(users)
+}
+
+// countImported returns the numbers of the current conversation's members and imported messages.
+func (im *importer) countImported(ctx context.Context) (*pb.FindImportedResponse, error) {
+	var resp pb.FindImportedResponse
+	err := im.server.call(ctx, "Imports.Find", &pb.FindImportedRequest{ConversationId: im.chat.ConversationID}, &resp)
+	return &resp, err
+}
+
 // membersAmong returns those of the users who are members of the current conversation.
 func (im *importer) membersAmong(ctx context.Context, users []string) (members []string, err error) {
 	for users := range slices.Chunk(users, maxMembersPerCall) {
@@ -44,14 +87,20 @@ func (im *importer) membersAmong(ctx context.Context, users []string) (members [
 }
 
 // hasAbsentMember reports whether a member would read a new message, although they may have missed it in the source.
-func (c *chat) hasAbsentMember() bool { return len(c.joinedAhead) > 0 || len(c.departed) > 0 }
+func (c *chat) hasAbsentMember() bool {
+	return c.hasUnknownMembers || len(c.joinedAhead) > 0 || len(c.departed) > 0
+}
 
 // skipUnreadable handles a batch for a conversation or a thread while the chat has an absent member.
 func (im *importer) skipUnreadable(ctx context.Context, conversation uint64, batch []*pb.ImportMessage) error {
 	missing, err := im.withoutImported(ctx, conversation, batch)
-	if c := im.chat; len(c.departed) > 0 {
+	switch c := im.chat; {
+	case err != nil || len(missing) == 0:
+	case c.hasUnknownMembers:
+		return errUnknownMembers
+	case len(c.departed) > 0:
 		im.skipMessages(missing, "member_left", c.departed[0]+" left the chat, but would read the message here. Remove them from the group, and import again.")
-	} else {
+	default:
 		im.skipMessages(missing, "precedes_join", "The message is from before "+c.joinedAhead[0]+" joined, who is already a member and would read it.")
 	}
 	return err

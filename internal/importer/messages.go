@@ -35,6 +35,9 @@ type chat struct {
 	joinedAhead []string               // the members whose join is later in the export
 	departed    []string               // the members who have left, according to the export
 
+	hasUnknownMembers bool // whether the group has members for whom the export does not vouch
+	needsKnownStart   bool // whether the next message must have been imported, unless none has
+
 	pending      []*pb.ImportMessage // fewer than a batch
 	pendingBytes int
 
@@ -51,6 +54,11 @@ type target struct {
 
 func (im *importer) addMessage(ctx context.Context, m *pb.ImportMessage, root string) error {
 	c := im.chat
+	if c.needsKnownStart {
+		if err := im.requireKnownStart(ctx, m); err != nil {
+			return err
+		}
+	}
 	if root != "" && c.Type != Direct {
 		if c.replies == nil {
 			c.replies = map[string][]*pb.ImportMessage{}
