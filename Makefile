@@ -125,13 +125,13 @@ screenshots: build ## take a screenshot of every screen; ONLY="poll" selects by 
 
 seeds: ## replace the stored simulation seeds that a change has invalidated
 	$(WRITE_OVERLAY)
-	$(GO_TEST) -overlay '$(MUTANT_OVERLAY)' -timeout 1h ./test/features ./actors/cluster ./actors/cluster/raft -run 'TestMutants|TestSimulation_' -update-seeds
+	$(GO_TEST) -overlay '$(MUTANT_OVERLAY)' -timeout 1h ./test/features ./actors/cluster/replica ./actors/cluster/raft -run 'TestMutants|TestSimulation_' -update-seeds
 
 sim: ## run the crash simulation with new seeds; FOR=10m, FIRST=seed
 	$(GO_TEST) ./test/features -run 'TestCrash$$' -timeout 0 -for $(or $(FOR),2m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 cluster-sim: ## simulate clusters with faults; FOR=10m, FIRST=seed
-	$(GO_TEST) ./actors/cluster/raft ./actors/cluster -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
+	$(GO_TEST) ./actors/cluster/raft ./actors/cluster/replica -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 cluster-faults: build ## inject faults into real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, SETS=n, SPLIT_KILLS=n, MUTANT=name
 	$(if $(MUTANT),$(WRITE_OVERLAY) && go build -overlay '$(MUTANT_OVERLAY)' -o bin/kith-mutants ./cmd/kith)
@@ -160,7 +160,7 @@ bench: build ## run the benchmarks
 	go test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
 	go test ./bench ./test/server -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
 	go test ./test/server -run '^$$' -bench Crowd -benchtime 20x
-	go test ./actors/cluster -run '^$$' -bench Entry
+	go test ./actors/cluster/replica -run '^$$' -bench Entry
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo
 	node web/test/bench.mjs

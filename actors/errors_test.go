@@ -22,6 +22,11 @@ var (
 	backendOnly = []string{"actors/cluster", "actors/feature/platform/backend", "actors/feature/platform/tenants", "actors/feature/platform/webhooks"}
 )
 
+// isBackendOnly reports whether dir is in backendOnly, or below one of its directories.
+func isBackendOnly(dir string) bool {
+	return slices.ContainsFunc(backendOnly, func(top string) bool { return strings.HasPrefix(dir+"/", top+"/") })
+}
+
 // A declaredError is a call of entity.DefineError.
 type declaredError struct {
 	dir, reason string
@@ -58,7 +63,7 @@ func TestErrors_AreTranslated(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, e := range declared {
-			if texts[e.reason] == "" && userFacing.MatchString(e.dir) && !slices.Contains(backendOnly, e.dir) {
+			if texts[e.reason] == "" && userFacing.MatchString(e.dir) && !isBackendOnly(e.dir) {
 				t.Errorf("%s lacks %s, declared in %s", name, e.reason, e.dir)
 			}
 			for _, param := range errorParam.FindAllString(texts[e.reason], -1) {

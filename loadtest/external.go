@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/result"
@@ -26,7 +26,7 @@ func (s *Server) RunExternal(ctx context.Context, load func() (*Report, error)) 
 			"the server at %s saw none of the connections to %s; point --internal at the server under test", s.Internal,
 			s.Address)
 	}
-	var status cluster.Status
+	var status health.Status
 	switch named, unknown := len(s.nodes()), s.Cluster(ctx, adminapi.ClusterRequest{}, &status); {
 	case unknown != nil && named == 1:
 		r.Settings = append(r.Settings, result.Setting{Name: "nodes", Value: "unknown"})

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 )
 
@@ -142,11 +142,11 @@ func (c *Child) awaitHealthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
 	defer cancel()
 	for waiting := c.nodes(); len(waiting) > 0; {
-		var s cluster.Status
+		var s health.Status
 		if err := waiting[0].Cluster(ctx, adminapi.ClusterRequest{}, &s); err != nil {
 			return fmt.Errorf("wait for %d nodes to be ready: %w", len(c.nodes()), err)
 		}
-		if cluster.IsHealthy(s, len(c.nodes()), c.voters) {
+		if health.IsHealthy(s, len(c.nodes()), c.voters) {
 			waiting = waiting[1:]
 		} else {
 			time.Sleep(ShowEvery)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/machine"
@@ -211,7 +211,7 @@ func (l *leader) countSessions(ctx context.Context, r *Report) error {
 // nil if the server has no internal listener.
 func (s *Server) sessions(ctx context.Context) (counts []float64, err error) {
 	if s.Backends != nil {
-		var status cluster.Status
+		var status health.Status
 		err = s.Backends[0].Cluster(ctx, adminapi.ClusterRequest{}, &status)
 		for _, g := range status.Gateways {
 			counts = append(counts, float64(g.Connections))

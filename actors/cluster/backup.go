@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/entity"
 )
 
@@ -64,16 +65,16 @@ func (n *Node) StartCheckpoint(index uint64, dir string) (result <-chan error) {
 	for end := time.Now().Add(maxSnapshotPause); n.Applied() < index && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
-	g.machine.mu.Lock()
-	_, applied, err := readMembership(n.DB, g.identity.Cluster)
-	if err != nil || applied.Index != index || !g.enter() {
-		g.machine.mu.Unlock()
+	g.machine.Mu.Lock()
+	_, applied, err := membership.Read(n.DB, g.identity.Cluster)
+	if err != nil || applied.Index != index || !g.Enter() {
+		g.machine.Mu.Unlock()
 		return nil
 	}
 	done := make(chan error, 1)
 	go func() { // Exits when the checkpoint is written.
-		defer g.running.Done()
-		defer g.machine.mu.Unlock()
+		defer g.Exit()
+		defer g.machine.Mu.Unlock()
 		done <- n.DB.Checkpoint(dir)
 	}()
 	return done
@@ -85,7 +86,7 @@ func (n *Node) BackupsInOtherSets() (last, onFirstLeader time.Time) {
 	if !n.Sharded() {
 		return last, onFirstLeader
 	}
-	for _, h := range n.group.Load().sets.heartbeats() {
+	for _, h := range n.group.Load().sets.Heartbeats() {
 		if h.Backup.After(last) {
 			last = h.Backup
 		}
@@ -94,13 +95,4 @@ func (n *Node) BackupsInOtherSets() (last, onFirstLeader time.Time) {
 		}
 	}
 	return last, onFirstLeader
-}
-
-// StoredShards returns the shards that a store or a checkpoint owns.
-func StoredShards(rows entity.Reader) (entity.ShardRange, error) {
-	r, err := readStoredMembership(rows)
-	if err != nil || r == nil {
-		return entity.AllShards, err
-	}
-	return r.Shards, nil
 }

@@ -12,6 +12,10 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 )
 
@@ -19,27 +23,18 @@ import (
 // the leader appends an entry that makes every node hash a set of shards. The nodes exchange the hashes in
 // their heartbeats.
 
-// checksum is the hash of some shards as of a log entry.
-type checksum struct {
-	Index uint64 `json:"index"`
-	Hash  uint64 `json:"hash"`
-}
-
 // compareInterval is how often the leader starts a consistency check of one shard. At this rate, checking
 // the whole store takes about 11 hours.
 const compareInterval = 10 * time.Minute
 
-// nodeShard is the key prefix of rows that do not belong to an entity.
-const nodeShard = 0xFFFF
-
 type comparison struct {
 	mu     sync.Mutex // guards the fields below
-	sum    checksum
+	sum    gossip.Checksum
 	stop   context.CancelFunc // cancels the running checksum
 	others map[uint64]bool    // peers that have reported a mismatch since startup
 }
 
-func (c *comparison) own() checksum {
+func (c *comparison) own() gossip.Checksum {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.sum
@@ -47,7 +42,7 @@ func (c *comparison) own() checksum {
 
 // differs compares a peer's checksum with the local one. It returns true only for that peer's first
 // mismatch.
-func (c *comparison) differs(id uint64, theirs checksum) bool {
+func (c *comparison) differs(id uint64, theirs gossip.Checksum) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if theirs.Index != c.sum.Index || theirs == c.sum || c.others[id] {
@@ -71,22 +66,22 @@ func (c *comparison) hasDiffered(id uint64) bool {
 func (g *group) startChecksum(index uint64, shards []uint32) {
 	c := &g.comparison
 	view := g.DB.Snapshot()
-	ctx, cancel := context.WithCancel(g.ctx)
+	ctx, cancel := context.WithCancel(g.Ctx)
 	c.mu.Lock()
 	if c.stop != nil {
 		c.stop()
 	}
 	c.stop = cancel
 	c.mu.Unlock()
-	g.running.Go(func() { // Safe: the caller is the apply loop, so the group is still running.
+	g.Go(func() { // The caller is the apply loop.
 		hash, err := hashOf(ctx, view, shards)
 		if errors.Join(err, view.Close()) != nil {
-			hash = newID() // Report a read error as a mismatch.
+			hash = membership.NewID() // Report a read error as a mismatch.
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if ctx.Err() == nil {
-			c.sum = checksum{index, hash}
+			c.sum = gossip.Checksum{Index: index, Hash: hash}
 		}
 	})
 }
@@ -96,7 +91,7 @@ func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint
 	lengths := make([]byte, 8)
 	for i := 0; i < len(shards) && err == nil; i++ {
 		var end []byte
-		if shards[i] != nodeShard {
+		if shards[i] != membership.NodeShard {
 			end = binary.BigEndian.AppendUint16(nil, uint16(shards[i])+1)
 		}
 		err = rows.Scan(binary.BigEndian.AppendUint16(nil, uint16(shards[i])), end, false, func(key, val []byte) bool {
@@ -130,7 +125,7 @@ func (c ComparisonResult) BySet() []ComparisonResult {
 // Compare makes the running nodes of each replica set hash their entire stores at the same log index, and waits
 // for the results. It returns an error only if no set could be checked.
 func (n *Node) Compare() (ComparisonResult, error) {
-	all, err := eachSet(n.Sets(), func(set uint16) (ComparisonResult, error) {
+	all, err := sets.Each(n.Sets(), func(set uint16) (ComparisonResult, error) {
 		c, err := n.compareSet(set)
 		c.Set = set
 		if err != nil {
@@ -148,7 +143,7 @@ func (n *Node) Compare() (ComparisonResult, error) {
 // compareSet polls for the result, because hashing a large store takes longer than an RPC may.
 func (n *Node) compareSet(set uint16) (ComparisonResult, error) {
 	from, err := n.rpcs.compare(set, struct{}{})
-	for err == nil && sleep(n.group.Load().ctx, heartbeatInterval) {
+	for err == nil && transport.Sleep(n.group.Load().Ctx, gossip.HeartbeatInterval) {
 		var c *ComparisonResult
 		if c, err = n.rpcs.comparison(set, from); c != nil {
 			return *c, err
@@ -170,10 +165,10 @@ func (n *Node) finishedComparison(from uint64) (*ComparisonResult, error) {
 func (g *group) comparisonResult(from uint64) (c ComparisonResult, done bool) {
 	c.Entry = g.heartbeat.Load().Sum.Index
 	groups := map[uint64][]string{}
-	r := g.machine.membership.Load()
+	r := g.machine.Membership.Load()
 	for _, m := range r.Members {
 		switch p := g.heartbeatOf(m.ID); {
-		case r.isLeaving(m.ID):
+		case r.IsLeaving(m.ID):
 		case p == nil || !p.Ready && p.Sum.Index != c.Entry:
 			c.Away = append(c.Away, m.Name)
 		case p.Sum.Index != c.Entry || c.Entry < from:

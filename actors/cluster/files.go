@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/transport"
 	"kith.example/storage/objects"
 )
 
@@ -83,14 +85,14 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 	stored := make(chan struct{})
 	defer close(stored)
 	for _, p := range *g.peers.Load() {
-		if !p.alive() { // Deferred, because the peer could return and finish a file sync before any row references this object.
+		if !p.Alive() { // Deferred, because the peer could return and finish a file sync before any row references this object.
 			defer p.missed.Store(true)
 		}
 	}
 	return g.onQuorum(func(p *peer) (err error) {
 		defer func() {
 			if err != nil {
-				g.spawn(func() {
+				g.Spawn(func() {
 					<-stored
 					p.missed.Store(true)
 				})
@@ -115,7 +117,7 @@ const referenceDelay = 2 * time.Second
 // notifyMissedObject asks p to sync its files if it missed an object. The peer then reports HasFiles as
 // false until the sync is complete.
 func (g *group) notifyMissedObject(p *peer) {
-	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, referenceDelay) && g.requestFileSync(p) != nil {
+	if p.Alive() && p.missed.Swap(false) && transport.Sleep(p.ctx, referenceDelay) && g.requestFileSync(p) != nil {
 		p.missed.Store(true)
 	}
 }
@@ -124,8 +126,8 @@ func (g *group) notifyMissedObject(p *peer) {
 func (p *peer) whileAlive(ctx context.Context, cancel func()) (stop func()) {
 	ctx, stop = context.WithCancel(ctx)
 	go func() { // Exits when ctx is done.
-		for sleep(ctx, time.Second) {
-			if p.silence() > downTimeout {
+		for transport.Sleep(ctx, time.Second) {
+			if p.Silence() > gossip.DownTimeout {
 				cancel()
 			}
 		}
@@ -154,10 +156,10 @@ func (f *Files) repairIfMissing(name string, offset, length int64) {
 		return
 	}
 	g := f.node.group.Load()
-	g.spawn(func() {
+	g.Spawn(func() {
 		defer f.repairPending.Store(false)
-		sleep(g.ctx, referenceDelay)
-		if body, err := f.Store.Open(g.ctx, name, offset, length); err != nil || body.Close() != nil {
+		transport.Sleep(g.Ctx, referenceDelay)
+		if body, err := f.Store.Open(g.Ctx, name, offset, length); err != nil || body.Close() != nil {
 			f.Repair()
 		}
 	})
@@ -179,7 +181,7 @@ func (f *Files) askOthers(ctx context.Context, req *clusterpb.GetObjectRequest, 
 	lacks := map[uint64]bool{g.identity.ID: true}
 	errs := []error{errors.New("the object is missing locally and cannot be fetched from other nodes")}
 	for _, p := range *g.peers.Load() {
-		if !p.alive() {
+		if !p.Alive() {
 			continue
 		}
 		reading, cancel := context.WithCancel(ctx)
@@ -196,7 +198,7 @@ func (f *Files) askOthers(ctx context.Context, req *clusterpb.GetObjectRequest, 
 			errs = append(errs, err) // This peer has the object, so do not report it as missing.
 		}
 	}
-	if len(errs) > 1 || g.machine.membership.Load().quorumMargin(func(id uint64) bool { return lacks[id] }) < 0 {
+	if len(errs) > 1 || g.machine.Membership.Load().QuorumMargin(func(id uint64) bool { return lacks[id] }) < 0 {
 		return errors.Join(errs...)
 	}
 	return objects.ErrNotFound
@@ -249,9 +251,9 @@ func (f *Files) Upload(ctx context.Context, name string, length uint64, fileByte
 		return body, nil
 	}
 	g := f.node.group.Load()
-	for _, from := range g.nodesInOtherSets() {
+	for _, from := range g.sets.LiveNodes() {
 		reading, cancel := context.WithCancel(ctx)
-		stalled := time.AfterFunc(downTimeout, cancel)
+		stalled := time.AfterFunc(gossip.DownTimeout, cancel)
 		body, err := g.getObject(reading, from, req)
 		if stalled.Stop() && err == nil {
 			return cancelOnClose{body, cancel}, nil
@@ -261,16 +263,6 @@ func (f *Files) Upload(ctx context.Context, name string, length uint64, fileByte
 	return nil, err
 }
 
-// nodesInOtherSets returns the live nodes of the other replica sets.
-func (g *group) nodesInOtherSets() (all []address) {
-	for _, l := range g.sets.clientLinks() {
-		if l.responds(livenessTimeout) {
-			all = append(all, address{addr: l.addr})
-		}
-	}
-	return all
-}
-
 // DeleteCopies asks the other nodes of all replica sets to delete their copies of an object. Errors are ignored,
 // because a node that misses the request deletes its copy during its next file sync.
 func (f *Files) DeleteCopies(ctx context.Context, name string) {
@@ -278,17 +270,17 @@ func (f *Files) DeleteCopies(ctx context.Context, name string) {
 	if g == nil {
 		return
 	}
-	nodes := g.nodesInOtherSets()
+	nodes := g.sets.LiveNodes()
 	for _, p := range *g.peers.Load() {
-		if p.alive() {
+		if p.Alive() {
 			nodes = append(nodes, p.address())
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, downTimeout)
+	ctx, cancel := context.WithTimeout(ctx, gossip.DownTimeout)
 	defer cancel()
 	var calls sync.WaitGroup
 	for _, to := range nodes {
-		calls.Go(func() { _, _ = g.transport.client(to).DeleteObject(ctx, &clusterpb.DeleteObjectRequest{Name: name}) }) // See above.
+		calls.Go(func() { _, _ = g.transport.To(to).DeleteObject(ctx, &clusterpb.DeleteObjectRequest{Name: name}) }) // See above.
 	}
 	calls.Wait()
 }

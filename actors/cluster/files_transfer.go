@@ -7,17 +7,18 @@ import (
 	"os"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/transport"
 	"kith.example/storage/objects"
 )
 
 // putObject sends length bytes of body to a peer, and waits until the peer has stored them.
 func (g *group) putObject(ctx context.Context, p *peer, name string, length int64, body io.Reader) error {
-	stream, err := g.transport.bulkClient(p.address()).PutObject(ctx)
+	stream, err := g.transport.BulkTo(p.address()).PutObject(ctx)
 	if err != nil {
 		return err
 	}
 	if err = stream.Send(&clusterpb.PutObjectRequest{Name: name, Length: length}); err == nil {
-		_, err = io.Copy(chunkWriter(func(c *clusterpb.Chunk) error { return stream.Send(&clusterpb.PutObjectRequest{Data: c.Data}) }), body)
+		_, err = io.Copy(transport.ChunkWriter(func(c *clusterpb.Chunk) error { return stream.Send(&clusterpb.PutObjectRequest{Data: c.Data}) }), body)
 	}
 	if err == nil || err == io.EOF { // After EOF, the reply has the cause.
 		_, err = stream.CloseAndRecv()
@@ -33,7 +34,7 @@ func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
 	}
 	first, err := stream.Recv()
 	if err == nil {
-		err = f.storeCopy(stream.Context(), objects.Object{Name: first.Name, Bytes: first.Length}, newChunkReader(stream.Recv))
+		err = f.storeCopy(stream.Context(), objects.Object{Name: first.Name, Bytes: first.Length}, transport.NewChunkReader(stream.Recv))
 	}
 	if err != nil {
 		return err
@@ -42,15 +43,15 @@ func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
 }
 
 // getObject opens an object on another node. Cancel ctx to close it.
-func (g *group) getObject(ctx context.Context, from address, req *clusterpb.GetObjectRequest) (io.Reader, error) {
-	stream, err := g.transport.bulkClient(from).GetObject(ctx, req)
+func (g *group) getObject(ctx context.Context, from transport.Address, req *clusterpb.GetObjectRequest) (io.Reader, error) {
+	stream, err := g.transport.BulkTo(from).GetObject(ctx, req)
 	if err == nil {
 		_, err = stream.Recv()
 	}
 	if err != nil {
 		return nil, err
 	}
-	return newChunkReader(stream.Recv), nil
+	return transport.NewChunkReader(stream.Recv), nil
 }
 
 // GetObject implements clusterpb.ClusterServer.
@@ -59,7 +60,7 @@ func (s service) GetObject(req *clusterpb.GetObjectRequest, stream clusterpb.Clu
 	if f == nil {
 		return errNodeStarting
 	}
-	return s.sendChunks(stream.Send, func(send chunkWriter) error {
+	return s.SendChunks(stream.Send, func(send transport.ChunkWriter) error {
 		body, err := f.openLocal(stream.Context(), req)
 		if errors.Is(err, objects.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
 			return errPeerObjectNotFound

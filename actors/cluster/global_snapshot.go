@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/replica"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 )
@@ -64,7 +66,7 @@ func (c *snapshotRPCs) register(n *Node) {
 	c.begin = AtEachLeader(n, "snapshot_begin", func(_ *host.Host, id uint64) (snapshotPart, error) { return n.group.Load().beginSnapshot(id) })
 	c.confirm = AtNode(n, "snapshot_confirm", func(id uint64) (bool, error) { return withLease(n, id, n.confirmSnapshot) })
 	c.read = AtNode(n, "snapshot_read", func(q snapshotRead) (*clusterpb.ReadResult, error) {
-		return withLease(n, q.ID, func(s *leasedSnapshot) (*clusterpb.ReadResult, error) { return readPage(s.rows, q.Page), nil })
+		return withLease(n, q.ID, func(s *leasedSnapshot) (*clusterpb.ReadResult, error) { return replica.ReadPage(s.rows, q.Page), nil })
 	})
 	c.release = AtNode(n, "snapshot_release", func(id uint64) (struct{}, error) {
 		return withLease(n, id, func(s *leasedSnapshot) (struct{}, error) {
@@ -79,15 +81,15 @@ func (g *group) beginSnapshot(id uint64) (snapshotPart, error) {
 	g.proposing.Lock()
 	resume := sync.OnceFunc(g.proposing.Unlock)
 	time.AfterFunc(maxSnapshotPause, resume)
-	if !g.enter() {
+	if !g.Enter() {
 		return snapshotPart{}, entity.ErrServerStopping
 	}
-	ctx, end := context.WithCancel(g.ctx)
+	ctx, end := context.WithCancel(g.Ctx)
 	s := &leasedSnapshot{resume: resume, expiry: time.AfterFunc(snapshotLease, end), end: end, rows: g.DB.Snapshot()}
-	r, applied, err := readMembership(s.rows, g.identity.Cluster)
+	r, applied, err := membership.Read(s.rows, g.identity.Cluster)
 	g.leases.Store(id, s)
 	context.AfterFunc(ctx, func() {
-		defer g.running.Done()
+		defer g.Exit()
 		g.leases.CompareAndDelete(id, s)
 		s.close()
 	})
@@ -130,7 +132,7 @@ func (n *Node) confirmSnapshot(s *leasedSnapshot) (unchanged bool, err error) {
 	if err := n.CatchUp(); err != nil {
 		return false, err
 	}
-	then, thenErr := entity.ReadClusterRow(s.rows, appliedRow)
-	now, err := entity.ReadClusterRow(n.DB, appliedRow)
+	then, thenErr := entity.ReadClusterRow(s.rows, membership.AppliedRow)
+	now, err := entity.ReadClusterRow(n.DB, membership.AppliedRow)
 	return bytes.Equal(then, now), errors.Join(thenErr, err)
 }

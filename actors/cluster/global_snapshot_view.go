@@ -7,6 +7,9 @@ import (
 	"slices"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 )
 
@@ -59,7 +62,7 @@ func (g *group) takeGlobalSnapshot(ctx context.Context, mark func(entity.ShardRa
 		if err = errors.Join(err, v.Close()); err != nil {
 			return nil, fmt.Errorf("take a snapshot of all replica sets: %w", err)
 		}
-		if !sleep(ctx, 2*maxSnapshotPause) {
+		if !transport.Sleep(ctx, 2*maxSnapshotPause) {
 			return nil, ctx.Err()
 		}
 	}
@@ -70,7 +73,7 @@ func (g *group) takeGlobalSnapshot(ctx context.Context, mark func(entity.ShardRa
 func (g *group) tryGlobalSnapshot(ctx context.Context, mark func(entity.ShardRange, uint64) error) (v *globalSnapshot, unchanged bool, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	v = &globalSnapshot{sets: map[uint16]setSnapshot{}, stop: stop}
-	id := newID()
+	id := membership.NewID()
 	parts, err := g.snapshots.begin(id)
 	for _, p := range parts {
 		if p.Node != "" {
@@ -83,16 +86,16 @@ func (g *group) tryGlobalSnapshot(ctx context.Context, mark func(entity.ShardRan
 		return v, false, err
 	}
 	if mark != nil {
-		_, err = eachSet(v.shards.Ranges(), func(set uint16) (struct{}, error) { return struct{}{}, mark(v.sets[set].Shards, v.sets[set].Index) })
+		_, err = sets.Each(v.shards.Ranges(), func(set uint16) (struct{}, error) { return struct{}{}, mark(v.sets[set].Shards, v.sets[set].Index) })
 	}
 	if errors.Is(err, ErrTooLate) {
 		return v, false, nil
 	} else if err != nil {
 		return v, false, err
 	}
-	confirmed, err := eachSet(v.shards.Ranges(), func(set uint16) (bool, error) { return g.snapshots.confirm(ctx, v.sets[set].Node, id) })
+	confirmed, err := sets.Each(v.shards.Ranges(), func(set uint16) (bool, error) { return g.snapshots.confirm(ctx, v.sets[set].Node, id) })
 	go func() { // Exits when v is closed.
-		for sleep(ctx, snapshotLease/4) {
+		for transport.Sleep(ctx, snapshotLease/4) {
 			for _, s := range v.sets {
 				_, _ = g.snapshots.read(ctx, s.Node, snapshotRead{id, &clusterpb.ReadRows{Limit: 1}}) // A later read reports a lost snapshot.
 			}
@@ -105,18 +108,18 @@ func (g *group) tryGlobalSnapshot(ctx context.Context, mark func(entity.ShardRan
 func (v *globalSnapshot) Close() error {
 	v.stop()
 	for _, s := range v.sets {
-		_, _ = s.g.snapshots.release(s.g.ctx, s.Node, s.id) // Otherwise the lease expires.
+		_, _ = s.g.snapshots.release(s.g.Ctx, s.Node, s.id) // Otherwise the lease expires.
 	}
 	return nil
 }
 
 // Get implements entity.Reader.
-func (v *globalSnapshot) Get(key []byte) ([]byte, bool, error) { return getByScan(v, key) }
+func (v *globalSnapshot) Get(key []byte) ([]byte, bool, error) { return sets.GetByScan(v, key) }
 
 // Scan implements entity.Reader.
 func (v *globalSnapshot) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
-	return scanBySet(v.shards, lower, upper, reverse, yield, func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error {
-		if shards.First == nodeShard {
+	return sets.ScanBySet(v.shards, lower, upper, reverse, yield, func(shards entity.ShardRange, from, to []byte, visit sets.RowVisitor) error {
+		if shards.First == membership.NodeShard {
 			shards.First = 0
 		}
 		return v.sets[shards.First].Scan(from, to, reverse, visit)
@@ -124,12 +127,12 @@ func (v *globalSnapshot) Scan(lower, upper []byte, reverse bool, yield func(key,
 }
 
 // Get implements entity.Reader.
-func (s setSnapshot) Get(key []byte) ([]byte, bool, error) { return getByScan(s, key) }
+func (s setSnapshot) Get(key []byte) ([]byte, bool, error) { return sets.GetByScan(s, key) }
 
 // Scan implements entity.Reader.
 func (s setSnapshot) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
-	return scanPages(lower, upper, reverse, yield, func(req *clusterpb.ReadRows) (*clusterpb.ReadResult, error) {
-		page, err := s.g.snapshots.read(s.g.ctx, s.Node, snapshotRead{s.id, req})
+	return sets.ScanPages(lower, upper, reverse, yield, func(req *clusterpb.ReadRows) (*clusterpb.ReadResult, error) {
+		page, err := s.g.snapshots.read(s.g.Ctx, s.Node, snapshotRead{s.id, req})
 		if err != nil {
 			return nil, fmt.Errorf("read the snapshot on %s: %w", s.Node, err)
 		}

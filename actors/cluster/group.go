@@ -14,7 +14,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 
+	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/feed"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/replica"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/storage"
@@ -23,23 +31,27 @@ import (
 // group holds the state that a Node needs only as a member of a cluster.
 type group struct {
 	*Node
-	identity   *identity
+	*transport.Scope
+
+	identity   *nodedir.Identity
 	started    time.Time
-	transport  *transport
+	transport  *transport.Client
 	server     *grpc.Server
-	listener   *peerListener
+	listener   *transport.Listener
 	logStore   *storage.DB
 	entries    *raft.Log
 	member     *raft.Member
-	machine    stateMachine
-	router     router
+	machine    replica.StateMachine
+	router     replica.Router
 	commitWait prometheus.Histogram
-	sets       *setRouter
+	local      *replica.Local
+	sets       *sets.Router
 
-	publishedMembership *membership                  // as of the last published entry; owned by the publisher goroutine
-	tellReceiver        atomic.Pointer[tellReceiver] // nil unless this node runs the entities
+	publishedMembership *membership.State                 // as of the last published entry; owned by the publisher goroutine
+	tellReceiver        atomic.Pointer[sets.TellReceiver] // nil unless this node runs the entities
 
-	toPublisher chan publishJob
+	joins       chan struct{} // semaphore for join requests
+	toPublisher chan replica.PublishJob
 	waitingJobs atomic.Int64  // publish jobs waiting for an entry to be applied
 	changed     chan struct{} // signaled when the Raft status changes
 	term        atomic.Pointer[term]
@@ -50,26 +62,22 @@ type group struct {
 
 	peersMu    sync.Mutex // serializes updates to peers
 	peers      atomic.Pointer[map[uint64]*peer]
-	heartbeat  atomic.Pointer[Heartbeat]
+	heartbeat  atomic.Pointer[gossip.Heartbeat]
 	comparison comparison
 	copies     atomic.Int64 // number of snapshots being sent
 	retainedAt atomic.Int64 // time of the last retainLog, relative to started
 
-	localSeats presenceSet // this node's room occupants
-	gateways   gatewayPeers
-	feeds      feeds
+	localSeats gossip.PresenceSet // this node's room occupants
+	presence   *gossip.Receiver
+	feeds      *feed.Server
 
 	lastContact          atomic.Int64 // last confirmed leader contact, relative to started
-	hadContact, isolated atomic.Bool  // has ever reached a leader; has had no contact for downTimeout
+	hadContact, isolated atomic.Bool  // has ever reached a leader; has had no contact for gossip.DownTimeout
 	confirming, failed   atomic.Bool
 	lowDisks             atomic.Bool // see quorumLacksSpace
 	leaders              atomic.Uint64
 	foreignClusterSeen   atomic.Pointer[time.Time] // time of the last request with this cluster's key but a different cluster ID
 
-	ctx       context.Context
-	cancel    context.CancelFunc
-	runningMu sync.Mutex // serializes enter with cancel
-	running   sync.WaitGroup
 }
 
 // ErrBehind stops a node that needs a snapshot of the store. The node fetches the snapshot on its next
@@ -77,36 +85,34 @@ type group struct {
 var ErrBehind = raft.ErrBehind
 
 const (
-	// pollInterval is the polling period for short waits.
-	pollInterval = 10 * time.Millisecond
 	// maxUnpublished limits the entries that have been applied but not yet published to sessions. At the
 	// limit, the apply loop blocks.
 	maxUnpublished = 64
 	// Descriptors estimates the file descriptors that a member needs for its connections and the Raft log.
-	Descriptors = 2*maxNodeConnections + maxGatewayConnections + maxUnauthenticated + logFiles
+	Descriptors = transport.Descriptors + nodedir.LogFiles
 )
 
 // ownIdentity returns the identity of this node, or nil if it is a single server.
-func (n *Node) ownIdentity() (*identity, error) {
-	c, err := n.Folders.readIdentity()
+func (n *Node) ownIdentity() (*nodedir.Identity, error) {
+	c, err := n.Folders.ReadIdentity()
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := readMembership(n.DB, n.DB.Incarnation())
-	shards, _ := StoredShards(n.DB) // It reads the same row.
+	r, _, err := membership.Read(n.DB, n.DB.Incarnation())
+	shards, _ := nodedir.StoredShards(n.DB) // It reads the same row.
 	switch {
 	case err != nil:
 		return nil, err
 	case r == nil && shards != entity.AllShards:
 		return nil, fmt.Errorf("the store is a copy that has only shards %s; use kith restore --replica-set", shards)
 	case c == nil && r != nil:
-		return nil, unusableFolder(n.Folders.own("") + " is missing")
+		return nil, nodedir.UnusableFolder(n.Folders.Path("") + " is missing")
 	case c == nil || c.Cluster == 0:
 		return nil, nil
 	case c.Cluster != n.DB.Incarnation():
-		return nil, unusableFolder("the store was copied or restored and may be missing acknowledged writes")
+		return nil, nodedir.UnusableFolder("the store was copied or restored and may be missing acknowledged writes")
 	case r == nil: // Bootstrap was interrupted before any node was invited.
-		return nil, os.RemoveAll(n.Folders.own(""))
+		return nil, os.RemoveAll(n.Folders.Path(""))
 	case r.Contract > entity.Contract:
 		return nil, fmt.Errorf("the cluster was upgraded to contract %d, but this version of kith supports only %d; upgrade this node",
 			r.Contract, entity.Contract)
@@ -116,23 +122,24 @@ func (n *Node) ownIdentity() (*identity, error) {
 	return c, nil
 }
 
-func (n *Node) openMember(c *identity, cfg host.Config) error {
+func (n *Node) openMember(c *nodedir.Identity, cfg host.Config) error {
 	g, err := n.startGroup(c, nil)
 	if err != nil {
 		return err
 	}
-	cfg.Contract = func() uint32 { return g.machine.membership.Load().Contract }
+	cfg.Contract = func() uint32 { return g.machine.Membership.Load().Contract }
 	if err = n.DB.RaiseContract(cfg.Contract()); err == nil {
 		err = g.numberTenants(cfg.RetentionHashes())
 	}
 	if err == nil {
-		g.machine.mu.Lock()
-		shards := g.machine.membership.Load().Shards
+		g.machine.Mu.Lock()
+		shards := g.machine.Membership.Load().Shards
 		cfg.InitialOwnership = host.Ownership{Map: entity.ShardMap(0).With(shards), Set: shards.First}
 		if n.Reader, err = host.Open(cfg); err == nil {
+			g.local.Reader = n.Reader
 			g.serve()
 		}
-		g.machine.mu.Unlock()
+		g.machine.Mu.Unlock()
 	}
 	if err != nil {
 		return errors.Join(err, g.stop())
@@ -142,69 +149,74 @@ func (n *Node) openMember(c *identity, cfg host.Config) error {
 
 // startGroup starts the Raft member and the peer streams. If found is not nil, it is called to bootstrap
 // the store once the listener and the log are open.
-func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group, err error) {
+func (n *Node) startGroup(c *nodedir.Identity, found func(addr string) error) (g *group, err error) {
 	previous := c.Listen
 	c.Listen = cmp.Or(n.Settings.Listen, previous)
-	listener, err := listenForPeers(c.Listen, previous)
+	listener, err := transport.Listen(c.Listen, previous)
 	if err != nil {
 		return nil, errClusterListenFailed.With(err)
 	}
 	if strings.HasSuffix(c.Listen, ":0") {
 		c.Listen = listener.Addr().String()
 	}
-	g = &group{Node: n, identity: c, started: time.Now(), toPublisher: make(chan publishJob, maxUnpublished), changed: make(chan struct{}, 1)}
-	if g.logStore, g.entries, err = n.Folders.openLog(c, n.Log); err != nil {
+	g = &group{Node: n, identity: c, started: time.Now(), toPublisher: make(chan replica.PublishJob, maxUnpublished), changed: make(chan struct{}, 1)}
+	g.joins = make(chan struct{}, maxPendingJoins)
+	if g.logStore, g.entries, err = n.Folders.OpenLog(c, n.Log); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	if err = g.startMember(found); err != nil {
 		return nil, errors.Join(err, listener.Close(), g.logStore.Close())
 	}
-	g.listener = newPeerListener(listener, g.roleOf)
-	g.server = g.newServer()
+	g.listener = transport.NewListener(listener, g.roleOf)
+	g.server = transport.NewServer(g.transport, g.Scope, g.admitCall)
+	clusterpb.RegisterClusterServer(g.server, service{group: g})
+	g.local = &replica.Local{Reader: n.Reader, Router: &g.router, Machine: &g.machine, ReadIndex: n.readIndex}
+	g.presence = &gossip.Receiver{Scope: g.Scope, Shards: g.ownShards, Changed: g.applyPresence}
 	g.sets = g.newSetRouter()
+	g.feeds = g.newFeedServer()
 	g.updateHeartbeat()
 	n.group.Store(g)
 	n.DB.CountFsyncsOf(g.logStore)
 	g.watchLocalPresence()
-	g.syncPeers(g.machine.membership.Load())
-	g.spawn(func() { _ = g.server.Serve(g.listener) }) // Returns when stop stops the server.
-	g.spawn(func() { g.member.Run(g.ctx) })
-	g.spawn(func() { g.runHeartbeats(g.ctx) })
+	g.syncPeers(g.machine.Membership.Load())
+	g.Spawn(func() { _ = g.server.Serve(g.listener) }) // Returns when stop stops the server.
+	g.Spawn(func() { g.member.Run(g.Ctx) })
+	g.Spawn(func() { g.runHeartbeats(g.Ctx) })
 	return g, nil
 }
 
 func (g *group) startMember(found func(addr string) error) (err error) {
 	if g.identity.Log != g.logStore.Incarnation() {
-		return unusableFolder("the Raft log was copied or restored and may be missing acknowledged writes")
+		return nodedir.UnusableFolder("the Raft log was copied or restored and may be missing acknowledged writes")
 	}
-	if g.transport, err = newTransport(g.identity.Key); err != nil {
+	if g.transport, err = transport.NewClient(g.identity.Key); err != nil {
 		return err
 	}
-	g.transport.cluster = g.identity.Cluster
-	g.transport.id = g.identity.ID
-	g.transport.addr = cmp.Or(g.Settings.Advertise, g.identity.Listen)
-	if err = errors.Join(g.Folders.writeIdentity(g.identity), os.RemoveAll(g.Folders.own("copies"))); err == nil && found != nil {
-		err = found(g.transport.addr)
+	g.transport.Cluster = g.identity.Cluster
+	g.transport.ID = g.identity.ID
+	g.transport.Addr = cmp.Or(g.Settings.Advertise, g.identity.Listen)
+	if err = errors.Join(g.Folders.WriteIdentity(g.identity), os.RemoveAll(g.Folders.Path("copies"))); err == nil && found != nil {
+		err = found(g.transport.Addr)
 	}
-	r, applied, readErr := readMembership(g.DB, g.identity.Cluster)
+	r, applied, readErr := membership.Read(g.DB, g.identity.Cluster)
 	if err = errors.Join(err, readErr); err != nil {
 		return err
 	}
-	g.router.id = newID()
+	g.router.ID = membership.NewID()
 	g.commitWait = newCommitWait()
-	g.machine.db = g.DB
-	g.machine.id = g.identity.ID
-	g.machine.router = g.router.id
-	g.machine.applied = g.applied
-	g.machine.signOuts.signedOut = g.Sessions.SignedOutDevices
-	g.machine.membership.Store(r)
+	g.machine.DB = g.DB
+	g.machine.ID = g.identity.ID
+	g.machine.RouterID = g.router.ID
+	g.machine.OnApplied = g.applied
+	g.machine.SignOuts.SignedOut = g.Sessions.SignedOutDevices
+	g.machine.Membership.Store(r)
 	if r.Sets != nil { // Sessions outlast an outage of this set, so their feeds must be able to resume.
 		g.retainLog()
 	}
 	g.peers.Store(&map[uint64]*peer{})
-	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.Scope = transport.NewScope()
 	g.member, err = raft.Start(raft.Config{
-		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.ids(true), Learners: r.ids(false), Send: g.send, Fail: g.fail,
+		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.IDs(true), Learners: r.IDs(false), Send: g.send, Fail: g.fail,
 		Group: g.machine.Group(),
 		Changed: func() {
 			select {
@@ -221,106 +233,89 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 
 // serve starts publishing applied entries to sessions. The caller must hold g.machine.mu.
 func (g *group) serve() {
-	g.machine.replica = g.Replica
-	_, applied, _ := readMembership(g.DB, g.identity.Cluster) // These rows were validated at startup.
-	c := &publisher{deliver: g.deliver, router: &g.router, index: applied.Index}
-	g.router.seen.Store(applied.Index)
-	g.sets.publishMu.Lock()
-	g.publishMembership(g.machine.membership.Load(), 0)
-	g.sets.publishMu.Unlock()
-	g.spawn(func() {
+	g.machine.Replica = g.Replica
+	_, applied, _ := membership.Read(g.DB, g.identity.Cluster) // These rows were validated at startup.
+	c := &replica.Publisher{Deliver: g.deliver, Router: &g.router, Index: applied.Index}
+	g.router.Seen.Store(applied.Index)
+	g.sets.PublishMu.Lock()
+	g.publishMembership(g.machine.Membership.Load(), 0)
+	g.sets.PublishMu.Unlock()
+	g.Spawn(func() {
 		for {
 			select {
-			case <-g.ctx.Done():
+			case <-g.Ctx.Done():
 				return
 			case e := <-g.toPublisher:
-				c.take(e)
-				g.waitingJobs.Store(int64(len(c.waiting)))
+				c.Take(e)
+				g.waitingJobs.Store(int64(c.WaitingJobs()))
 			}
 		}
 	})
 }
 
 // deliver publishes an entry to the subscribed gateways and the local sessions.
-func (g *group) deliver(index uint64, e *entry) {
-	g.feeds.each(func(s *subscription) { s.publish(index, e) })
-	g.sets.publishMu.Lock()
-	defer g.sets.publishMu.Unlock()
-	g.Replica.Publish(&e.results)
-	if e.membership != nil {
-		g.publishMembership(e.membership, index)
+func (g *group) deliver(index uint64, e *replica.Entry) {
+	g.feeds.PublishEntry(index, e)
+	g.sets.PublishMu.Lock()
+	defer g.sets.PublishMu.Unlock()
+	g.Replica.Publish(&e.Results)
+	if e.Membership != nil {
+		g.publishMembership(e.Membership, index)
 	}
 }
 
-// publishMembership routes calls by the membership as of a log index. See setRouter.followSplits.
-func (g *group) publishMembership(r *membership, index uint64) {
+// publishMembership routes calls by the membership as of a log index. See sets.Router.FollowSplits.
+func (g *group) publishMembership(r *membership.State, index uint64) {
 	g.publishedMembership = r
-	g.sets.followSplits(r.Shards.First, r.Sets, index)
+	g.sets.FollowSplits(r.Shards.First, r.Sets, index)
 }
 
 // setID returns the ID of this node's replica set.
-func (g *group) setID() uint16 { return g.machine.membership.Load().Shards.First }
+func (g *group) setID() uint16 { return g.machine.Membership.Load().Shards.First }
+
+func (g *group) ownShards() entity.ShardRange { return g.machine.Membership.Load().Shards }
 
 func (g *group) begin() {
 	g.lastContact.Store(int64(time.Since(g.started)))
-	g.spawn(func() { g.runRoles(g.ctx) })
+	g.Spawn(func() { g.runRoles(g.Ctx) })
 }
 
 // applied is called by the state machine after it applies an entry.
-func (g *group) applied(index uint64, e *entry) {
-	if e.membership != nil {
-		g.syncPeers(e.membership)
-		g.listener.closeOutdated()
-		switch before, after := e.replaced, e.membership; {
+func (g *group) applied(index uint64, e *replica.Entry) {
+	if e.Membership != nil {
+		g.syncPeers(e.Membership)
+		g.listener.CloseOutdated()
+		switch before, after := e.Replaced, e.Membership; {
 		case before.Shards != after.Shards:
 			g.splitApplied(before.Shards, after.Shards)
 		case before.Split != nil && after.Split == nil:
 			g.Log.Info("split finished", "shards", after.Shards.String())
-			g.spawn(g.OnShardsDeleted)
+			g.Spawn(g.OnShardsDeleted)
 		}
 	}
-	if e.compare != nil {
-		g.startChecksum(index, e.compare)
+	if e.Compare != nil {
+		g.startChecksum(index, e.Compare)
 	}
-	if g.machine.replica != nil {
-		g.enqueue(publishJob{index: index, entry: e})
+	if g.machine.Replica != nil {
+		g.enqueue(replica.PublishJob{Index: index, Entry: e})
 	}
 }
 
-// afterEntry runs do on the publisher goroutine once the entry at index has been published.
-func (g *group) afterEntry(index uint64, do func()) { g.enqueue(publishJob{index: index, do: do}) }
+// AfterEntry runs do on the publisher goroutine once the entry at index has been published.
+func (g *group) afterEntry(index uint64, do func()) {
+	g.enqueue(replica.PublishJob{Index: index, Do: do})
+}
 
-func (g *group) enqueue(e publishJob) {
+func (g *group) enqueue(e replica.PublishJob) {
 	select {
 	case g.toPublisher <- e:
-	case <-g.ctx.Done():
-	}
-}
-
-// enter increments g.running. It returns false instead if the group has stopped.
-func (g *group) enter() bool {
-	g.runningMu.Lock()
-	defer g.runningMu.Unlock()
-	if g.ctx.Err() != nil {
-		return false
-	}
-	g.running.Add(1)
-	return true
-}
-
-// spawn runs work in a goroutine that stop waits for. It does nothing if the group has stopped.
-func (g *group) spawn(work func()) {
-	if g.enter() {
-		go func() {
-			defer g.running.Done()
-			work()
-		}()
+	case <-g.Ctx.Done():
 	}
 }
 
 // fail shuts the node down with err. Only the first call has an effect.
 func (g *group) fail(err error) {
-	if g.failed.Swap(true) || !g.enter() {
+	if g.failed.Swap(true) || !g.Enter() {
 		return
 	}
 	go func() { // Use a short-lived goroutine, because the caller may hold Raft's lock.
@@ -329,9 +324,9 @@ func (g *group) fail(err error) {
 		case errors.Is(err, ErrBehind):
 			err = errors.Join(err, g.noteBehind())
 		case errors.Is(err, raft.ErrRolledBack):
-			err = unusableFolder("the node was rolled back to an earlier state and is missing acknowledged writes")
+			err = nodedir.UnusableFolder("the node was rolled back to an earlier state and is missing acknowledged writes")
 		}
-		g.running.Done() // stop waits for the writes above, but not for Fail, which may block.
+		g.Exit() // stop waits for the writes above, but not for Fail, which may block.
 		g.Fail(err)
 	}()
 }
@@ -342,25 +337,23 @@ func (g *group) noteBehind() error {
 	for _, p := range *g.peers.Load() {
 		c.Fetch = append(c.Fetch, *p.addr.Load())
 	}
-	for _, m := range g.machine.membership.Load().Members {
+	for _, m := range g.machine.Membership.Load().Members {
 		if m.ID != c.ID && g.peer(m.ID) == nil {
 			c.Fetch = append(c.Fetch, m.Addr)
 		}
 	}
-	_, applied, err := readMembership(g.DB, c.Cluster)
+	_, applied, err := membership.Read(g.DB, c.Cluster)
 	c.After = max(applied.Index+1, g.entries.LastTrimmed().Index)
-	return errors.Join(err, g.Folders.writeIdentity(&c))
+	return errors.Join(err, g.Folders.WriteIdentity(&c))
 }
 
 func (g *group) stop() error {
-	g.router.refuse(true)
-	g.runningMu.Lock()
-	g.cancel()
-	g.runningMu.Unlock()
+	g.router.Refuse(true)
+	g.Cancel()
 	g.member.Stop()
 	g.server.Stop()
-	g.running.Wait()
-	g.transport.close()
+	g.Wait()
+	g.transport.Close()
 	return errors.Join(g.DB.Sync(), g.logStore.Close())
 }
 
@@ -376,16 +369,16 @@ func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 		return nil
 	}
 	through := g.member.Status().Applied.Index
-	if g.machine.membership.Load().Split != nil {
+	if g.machine.Membership.Load().Split != nil {
 		return errors.New("an unfinished split still needs the Raft log")
 	}
-	for end := time.Now().Add(cmp.Or(n.Settings.PurgeWait, purgeWait)); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, heartbeatInterval); {
+	for end := time.Now().Add(cmp.Or(n.Settings.PurgeWait, purgeWait)); g.appliedByAll() < through && time.Now().Before(end) && transport.Sleep(ctx, gossip.HeartbeatInterval); {
 	}
 	if g.appliedByAll() < through && !must {
 		return errors.New("an unreachable node still needs the Raft log; it is retained until the next scheduled purge")
 	}
 	for g.member.Trim(through); g.entries.LastTrimmed().Index < through; {
-		if !sleep(ctx, pollInterval) {
+		if !transport.Sleep(ctx, transport.PollInterval) {
 			return ctx.Err()
 		}
 	}

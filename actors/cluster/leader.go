@@ -3,13 +3,15 @@ package cluster
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/replica"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 )
@@ -55,7 +57,7 @@ type term struct {
 	shards   entity.ShardRange
 	ctx      context.Context
 	stop     context.CancelFunc
-	proposer *proposer
+	proposer *replica.Proposer
 	runner   *host.Host
 
 	splitRequest atomic.Pointer[splitRequest]
@@ -82,33 +84,39 @@ func (g *group) lead(ctx context.Context, number uint64) {
 
 // runEntities runs a host until t.ctx is done.
 func (g *group) runEntities(t *term) (err error) {
-	r := &proposer{registry: g.Registry, propose: func(e *entry) error { return g.propose(t.number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
+	r := &replica.Proposer{Registry: g.Registry, Propose: func(e *replica.Entry) error { return g.propose(t.number, e) }, Broadcast: g.signal, SignOuts: &g.machine.SignOuts}
 	ctx := t.ctx
 	runner := g.standalone.Load()
 	t.proposer = r
 	if runner != nil {
 		runner.Replicate(r)
 	} else {
-		if runner, err = g.Lead(&remoteTellSender{proposer: r, term: t, links: map[uint16]*tellLink{}}, g.commitFailed); err != nil {
+		log := g.sets.WithTells(r, sets.TellTerm{
+			Ctx:               ctx,
+			Shards:            t.shards,
+			Ownership:         g.Ownership,
+			ConfirmLeadership: t.confirmLeadership,
+		})
+		if runner, err = g.Lead(log, g.commitFailed); err != nil {
 			return err
 		}
-		g.tellReceiver.Store(&tellReceiver{ctx: ctx, registry: g.Registry, run: runner.RunTell}) // OnLead may wait for tells in both directions.
+		g.tellReceiver.Store(&sets.TellReceiver{Ctx: ctx, Registry: g.Registry, Run: runner.RunTell}) // OnLead may wait for tells in both directions.
 		defer g.tellReceiver.Store(nil)
 		g.OnLead(ctx, runner)
 	}
-	r.runner = runner
+	r.Runner = runner
 	t.runner = runner
 	g.host.Store(runner)
 	g.term.Store(t)
 	g.attach(ctx, g.member.Status().Applied.Index, r)
 	g.standalone.Store(nil)
 	g.updateHeartbeat()
-	g.sendGatewayHeartbeats(true) // Shortens a failover by up to heartbeatInterval.
+	g.feeds.SendHeartbeats(true) // Shortens a failover by up to gossip.HeartbeatInterval.
 	var following sync.WaitGroup
 	following.Go(t.followTenants)
 	t.manageMembers()
 	following.Wait()
-	g.router.detach()
+	g.router.Detach()
 	g.term.Store(nil)
 	g.host.Store(nil)
 	runner.Abandon()
@@ -124,16 +132,16 @@ func (n *Node) commitFailed(err error) {
 
 // attach connects the router to l once the entry at index has been published. It also notifies sessions
 // that signals from the previous leader may have been lost.
-func (g *group) attach(ctx context.Context, index uint64, l leaderConn) {
+func (g *group) attach(ctx context.Context, index uint64, l replica.LeaderConn) {
 	g.afterEntry(index, func() {
-		g.router.attach(l, func() bool { return ctx.Err() != nil })
+		g.router.Attach(l, func() bool { return ctx.Err() != nil })
 		g.signalsLost()
 	})
 }
 
 // propose appends e to the Raft log and waits until it is applied locally.
-func (g *group) propose(term uint64, e *entry) error {
-	data, err := e.encode()
+func (g *group) propose(term uint64, e *replica.Entry) error {
+	data, err := e.Encode()
 	if err != nil {
 		return err
 	}
@@ -157,96 +165,34 @@ func (s service) Commands(stream clusterpb.Cluster_CommandsServer) error {
 	}
 	t := s.term.Load()
 	if t == nil || t.number != first.Term {
-		return errNoLeader
+		return transport.ErrNoLeader
 	}
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
-	fromGateway := senderOf(stream.Context()).role == roleGateway
-	if p := s.peer(numberField(stream.Context(), fromField)); p != nil && !fromGateway {
+	fromGateway := transport.SenderOf(stream.Context()).Role == transport.RoleGateway
+	if p := s.peer(transport.NumberField(stream.Context(), transport.FromField)); p != nil && !fromGateway {
 		defer context.AfterFunc(p.ctx, cancel)()
 	}
-	in := t.proposer.takeOver(first.Router, cancel)
-	for in == nil && stream.Context().Err() == nil && sleep(ctx, time.Millisecond) {
-		in = t.proposer.takeOver(first.Router, cancel)
-	}
-	if in == nil {
-		return errNoLeader
-	}
+	var decode func([]byte) (*entity.Call, *entity.Error)
 	if fromGateway {
-		in.decode = s.decodeGatewayCall
+		decode = s.feeds.DecodeGatewayCall
 	}
-	return s.serveUntil(ctx, func() error {
-		defer t.proposer.leave(in)
-		if err := stream.Send(&clusterpb.CommandsAccepted{Index: s.member.Status().Applied.Index}); err != nil {
-			return err
-		}
-		return receiveAll(stream.Recv, func(b *clusterpb.CommandBatch) error {
-			for _, c := range b.Commands {
-				t.proposer.submit(in, first.Router, c)
-			}
-			return nil
-		})
-	})
+	return t.proposer.Serve(ctx, cancel, s.Scope, stream, first.Router, decode, func() uint64 { return s.member.Status().Applied.Index })
 }
 
 // follow maintains a command stream to the leader until ctx is done.
 func (g *group) follow(ctx context.Context, s raft.Status) {
 	for ctx.Err() == nil {
 		if p := g.peer(s.Leader); p != nil {
-			sendCommands(withSet(ctx, g.setID()), g.transport.client(p.address()), s.Term, &g.router, g.attach)
+			replica.SendCommands(transport.WithSet(ctx, g.setID()), g.transport.To(p.address()), s.Term, &g.router, g.attach)
 		}
-		sleep(ctx, pollInterval) // A new leader may not be accepting streams yet.
+		transport.Sleep(ctx, transport.PollInterval) // A new leader may not be accepting streams yet.
 	}
 }
 
-// command is a call on its way to the leader.
-type command struct {
-	call         *entity.Call
-	number, seen uint64
-}
-
-func (c command) proto() (*clusterpb.Command, error) {
-	call, err := c.call.Marshal()
-	return &clusterpb.Command{Number: c.number, Seen: c.seen, Call: call}, err
-}
-
-// remoteLeader implements leaderConn for a leader in another process.
-type remoteLeader struct{ *sendQueue[command] }
-
-func (r remoteLeader) send(call *entity.Call, id host.CallID, seen uint64) {
-	r.add(command{call, id.Number, seen}, 1)
-}
-
-// maxBatchCommands keeps a batch of the largest requests below maxMessageBytes.
-const maxBatchCommands = 128
-
-// sendCommands streams a router's commands to the leader of a term, until ctx is done or the stream fails.
-// attach must attach the router once the given log index is published. Errors are ignored, because the
-// caller retries, and detects a persistent failure by the router's state.
-func sendCommands(ctx context.Context, leader clusterpb.ClusterClient, term uint64, r *router, attach func(context.Context, uint64, leaderConn)) {
-	ctx, end := context.WithCancelCause(ctx)
-	defer r.detach()
-	defer end(nil)
-	var accepted clusterpb.CommandsAccepted
-	stream, err := leader.Commands(ctx)
-	if err != nil || stream.Send(&clusterpb.CommandBatch{Router: r.id, Term: term}) != nil || awaitAccepted(stream, &accepted, downTimeout, end) != nil {
-		return
-	}
-	l := remoteLeader{newSendQueue[command](maxPendingCalls)}
-	l.reset(true)
-	attach(ctx, accepted.Index, l)
-	_ = l.drain(ctx, func(all []command) (err error) { // The caller reconnects.
-		for some := range slices.Chunk(all, maxBatchCommands) {
-			batch := &clusterpb.CommandBatch{Commands: make([]*clusterpb.Command, len(some))}
-			for i, c := range some {
-				if batch.Commands[i], err = c.proto(); err != nil {
-					return err
-				}
-			}
-			if err := stream.Send(batch); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+// ConfirmLeadership reports whether a quorum confirms that the term has no successor yet.
+func (t *term) confirmLeadership() bool {
+	confirmed := make(chan bool, 1)
+	t.member.ReadIndex(func(sure bool) { confirmed <- sure })
+	return <-confirmed && t.member.Status().Term == t.number && t.ctx.Err() == nil
 }

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/transport"
 )
 
 func (t *term) remove(name string) (none struct{}, err error) {
@@ -21,11 +24,11 @@ func (t *term) remove(name string) (none struct{}, err error) {
 	if err != nil {
 		return none, err
 	}
-	if !slices.Equal(stocked.ids(true), t.machine.membership.Load().ids(true)) {
+	if !slices.Equal(stocked.IDs(true), t.machine.Membership.Load().IDs(true)) {
 		return none, errVotersChanged
 	}
-	next := t.machine.membership.Load().without(m.ID)
-	if next.quorumMargin(t.probeMembers(next.ids(true))) < 0 {
+	next := t.machine.Membership.Load().Without(m.ID)
+	if next.QuorumMargin(t.probeMembers(next.IDs(true))) < 0 {
 		return none, errQuorumAtRisk.With(name)
 	}
 	if m.ID != t.identity.ID {
@@ -35,12 +38,12 @@ func (t *term) remove(name string) (none struct{}, err error) {
 	if err := t.stepDown(t.transferLeadership); err != nil {
 		return none, err
 	}
-	return none, errNoLeader // Makes the caller retry on the new leader.
+	return none, transport.ErrNoLeader // Makes the caller retry on the new leader.
 }
 
 // fileSync is a request that the voters fetch all files up to a log entry.
 type fileSync struct {
-	of    *membership
+	of    *membership.State
 	entry uint64
 }
 
@@ -51,11 +54,11 @@ const fileSyncTimeout = 20 * time.Second
 // drainFiles waits until a quorum of the remaining voters has every file, and returns the membership that
 // it checked. A file is only guaranteed to be on a quorum, so without this step two removals could lose
 // every copy.
-func (t *term) drainFiles(name string) (*membership, error) {
-	now := t.machine.membership.Load()
-	m := now.byName(name)
-	present := t.probeMembers(now.ids(true))
-	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.without(m.ID).quorumMargin(present) < 0 {
+func (t *term) drainFiles(name string) (*membership.State, error) {
+	now := t.machine.Membership.Load()
+	m := now.ByName(name)
+	present := t.probeMembers(now.IDs(true))
+	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.Without(m.ID).QuorumMargin(present) < 0 {
 		return now, nil // The node is down, or will not be removed in this term.
 	}
 	s := t.fileSync.Load()
@@ -83,9 +86,9 @@ func (t *term) drainFiles(name string) (*membership, error) {
 		}
 		return t.requestFileSync(p)
 	})
-	for end := time.Now().Add(fileSyncTimeout); now.without(m.ID).quorumMargin(has) < 0; {
-		if !sleep(t.ctx, heartbeatInterval) {
-			return nil, errNoLeader
+	for end := time.Now().Add(fileSyncTimeout); now.Without(m.ID).QuorumMargin(has) < 0; {
+		if !transport.Sleep(t.ctx, gossip.HeartbeatInterval) {
+			return nil, transport.ErrNoLeader
 		}
 		if time.Now().After(end) {
 			return nil, errFilesNotReplicated.With(name)
@@ -95,9 +98,9 @@ func (t *term) drainFiles(name string) (*membership, error) {
 }
 
 func (g *group) requestFileSync(p *peer) error {
-	ctx, cancel := context.WithTimeout(p.ctx, rpcTimeout)
+	ctx, cancel := context.WithTimeout(p.ctx, transport.RpcTimeout)
 	defer cancel()
-	_, err := g.transport.client(p.address()).SyncFiles(ctx, &clusterpb.Empty{})
+	_, err := g.transport.To(p.address()).SyncFiles(ctx, &clusterpb.Empty{})
 	return err
 }
 
@@ -109,14 +112,14 @@ func (s service) SyncFiles(context.Context, *clusterpb.Empty) (*clusterpb.Empty,
 
 // probeMembers contacts the given members and returns a predicate that is true for members that are
 // running and not shutting down. Heartbeats are not enough, because a stopped node still looks alive for
-// livenessTimeout.
+// gossip.LivenessTimeout.
 func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
-	ctx, cancel := context.WithTimeout(g.ctx, livenessTimeout)
+	ctx, cancel := context.WithTimeout(g.Ctx, gossip.LivenessTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
 	answered := make([]bool, len(ids))
 	for i, id := range ids {
-		if p := g.peer(id); p != nil && p.alive() {
+		if p := g.peer(id); p != nil && p.Alive() {
 			asking.Go(func() { answered[i] = g.isRunning(ctx, p.address()) }) // Exits when ctx is done.
 		} else if id == g.identity.ID {
 			answered[i] = g.stays()
@@ -132,8 +135,8 @@ func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
 
 // isRunning reports whether a node answers and is not shutting down.
-func (g *group) isRunning(ctx context.Context, at address) bool {
-	state, err := g.transport.client(at).Probe(ctx, &clusterpb.Empty{})
+func (g *group) isRunning(ctx context.Context, at transport.Address) bool {
+	state, err := g.transport.To(at).Probe(ctx, &clusterpb.Empty{})
 	return err == nil && !state.Stopping
 }
 

@@ -12,6 +12,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/tenancy"
@@ -20,11 +25,11 @@ import (
 
 // Config holds a Node's settings, dependencies and callbacks.
 type Config struct {
-	Settings Settings
-	Folders  Folders
+	Settings membership.Settings
+	Folders  nodedir.Folders
 	DB       *storage.DB
 	Version  string
-	Sessions NodeSessions
+	Sessions gossip.NodeSessions
 
 	// The next seven callbacks are called only in a cluster, and only after Begin.
 
@@ -34,7 +39,7 @@ type Config struct {
 	// OnStepDown is called after this node loses leadership.
 	OnStepDown func()
 	// Describe returns the server details to include in heartbeats.
-	Describe func() NodeInfo
+	Describe func() gossip.NodeInfo
 	// ExportTenant encodes the settings with which a gateway admits a tenant's clients.
 	ExportTenant func(*tenancy.Tenant) ([]byte, error)
 	// ExportSetup encodes the configuration for an invited node or gateway. See RequestSetup.
@@ -114,7 +119,7 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	if c != nil {
 		return n.openMember(c, cfg)
 	}
-	if err := recordContract(n.DB); err != nil {
+	if err := nodedir.RecordContract(n.DB); err != nil {
 		return err
 	}
 	if n.Reader, err = host.Open(cfg); err != nil {
@@ -147,10 +152,10 @@ func (n *Node) Begin() error {
 		g.begin()
 		return nil
 	}
-	switch c, err := n.Folders.readIdentity(); {
+	switch c, err := n.Folders.ReadIdentity(); {
 	case c != nil && c.Recovered:
 		return n.bootstrap(c.Listen, c.Key, c.Replaces)
-	case err == nil && n.Settings.isFounder():
+	case err == nil && n.Settings.IsFounder():
 		return n.bootstrap("", nil, 0)
 	default:
 		return err
@@ -158,7 +163,7 @@ func (n *Node) Begin() error {
 }
 
 // Name returns the node's name in the cluster's status.
-func (n *Node) Name() string { return n.Settings.name() }
+func (n *Node) Name() string { return n.Settings.NodeName() }
 
 // Clustered reports whether the node is a member of a cluster.
 func (n *Node) Clustered() bool { return n.group.Load() != nil }
@@ -187,11 +192,11 @@ func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 		n.SubmitLocal(call, done)
 		return
 	}
-	if call.Method.Since > n.group.Load().machine.membership.Load().Contract {
-		done(entity.Result{Err: errClusterNotUpgraded.With(call.Method.Name)})
+	if call.Method.Since > n.group.Load().machine.Membership.Load().Contract {
+		done(entity.Result{Err: transport.ErrClusterNotUpgraded.With(call.Method.Name)})
 		return
 	}
-	done = n.group.Load().guard(call, done)
+	done = n.group.Load().local.Guard(call, done)
 	n.readIndex(func(refused *entity.Error) {
 		if refused != nil {
 			done(entity.Result{Err: refused})
@@ -209,10 +214,10 @@ func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 		return
 	}
 	switch g := n.group.Load(); {
-	case call.Method.Since > g.machine.membership.Load().Contract:
-		done(entity.Result{Err: errClusterNotUpgraded.With(call.Method.Name)})
+	case call.Method.Since > g.machine.Membership.Load().Contract:
+		done(entity.Result{Err: transport.ErrClusterNotUpgraded.With(call.Method.Name)})
 	case g.isolated.Load() && n.Sharded(): // The node may have missed the caller's sign-out.
-		failUnreachable(call, done)
+		sets.FailUnreachable(call, done)
 	default:
 		g.sets.Submit(call, done)
 	}
@@ -254,7 +259,7 @@ func (n *Node) Ready() error {
 	if g == nil || n.standalone.Load() != nil {
 		return nil
 	}
-	if !g.hadContact.Load() || g.sinceLeaderContact() > livenessTimeout {
+	if !g.hadContact.Load() || g.sinceLeaderContact() > gossip.LivenessTimeout {
 		return errors.New("this node has no leader or is still catching up; see kith cluster status")
 	}
 	return nil
@@ -271,7 +276,7 @@ func (n *Node) Leave() {
 	n.leaving.Store(true)
 	g := n.group.Load()
 	for end := time.Now().Add(transferTimeout); g != nil && time.Now().Before(end) && g.member.Status().Leader == g.identity.ID && g.transferLeadership(); {
-		time.Sleep(pollInterval)
+		time.Sleep(transport.PollInterval)
 	}
 }
 
@@ -284,8 +289,8 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 		defer n.Reader.Stop()
 		return n.standalone.Load().Stop(ctx)
 	}
-	for !g.failed.Load() && sleep(ctx, pollInterval) {
-		if open, _, _ := g.router.state(); open+g.sets.openCommands() == 0 && !n.Answering() {
+	for !g.failed.Load() && transport.Sleep(ctx, transport.PollInterval) {
+		if open, _, _ := g.router.State(); open+g.sets.OpenCommands() == 0 && !n.Answering() {
 			break
 		}
 	}

@@ -11,17 +11,20 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/transport"
 )
 
 // peer holds the state of another node, including the Raft and gossip streams to it.
 type peer struct {
-	reporter
+	gossip.Reporter
 	id       uint64
 	addr     atomic.Pointer[string]
 	listed   atomic.Pointer[string] // address in the latest membership; nil if never listed
-	messages *sendQueue[raftMessage]
-	gossip   messageQueue
+	messages *transport.SendQueue[raftMessage]
+	gossip   transport.MessageQueue
 	ctx      context.Context // canceled when the peer is removed
 	remove   context.CancelFunc
 
@@ -32,23 +35,7 @@ type peer struct {
 // maxWaitingBytes limits each stream's send queue. It is twice Raft's limit on in-flight bytes.
 const maxWaitingBytes = 32 << 20
 
-// IsRemoved reports whether err means that the node is permanently out of its cluster (ErrRemoved or
-// ErrAbandoned).
-func IsRemoved(err error) bool { return errors.Is(err, ErrRemoved) || errors.Is(err, ErrAbandoned) }
-
-// IsOrderlyStop reports whether err means that the node was removed or needs a snapshot. Neither is a
-// local failure, so the node can shut down gracefully.
-func IsOrderlyStop(err error) bool { return IsRemoved(err) || errors.Is(err, ErrBehind) }
-
-// ErrAbandoned stops a node whose cluster has been replaced by kith cluster recover.
-var ErrAbandoned = errors.New("this node's cluster was replaced by kith cluster recover. " +
-	"The data directory may contain messages that the new cluster lacks; move it aside, and rejoin with an empty directory")
-
-// ErrRemoved stops a node that has been removed from its cluster.
-var ErrRemoved = errors.New("this node was removed from its cluster. Its data directory still contains all user data and the cluster's keys; save any backups stored there, and then delete it. " +
-	"The node can rejoin with an empty directory")
-
-func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
+func (p *peer) address() transport.Address { return transport.Address{ID: p.id, Addr: *p.addr.Load()} }
 
 // peer returns the peer with the given ID, or nil.
 func (g *group) peer(id uint64) *peer { return (*g.peers.Load())[id] }
@@ -62,21 +49,21 @@ func (g *group) ensurePeer(id uint64, addr string) *peer {
 	if p := g.peer(id); p != nil {
 		return p
 	}
-	p := &peer{id: id, messages: newSendQueue[raftMessage](maxWaitingBytes), gossip: newMessageQueue(maxWaitingBytes)}
-	p.since = time.Now()
+	p := &peer{id: id, messages: transport.NewSendQueue[raftMessage](maxWaitingBytes), gossip: transport.NewMessageQueue(maxWaitingBytes)}
+	p.Since = time.Now()
 	p.addr.Store(&addr)
-	p.ctx, p.remove = context.WithCancel(g.ctx)
+	p.ctx, p.remove = context.WithCancel(g.Ctx)
 	all := maps.Clone(*g.peers.Load())
 	all[id] = p
 	g.peers.Store(&all)
-	g.spawn(func() {
-		redial(p.ctx, func(ctx context.Context, end context.CancelCauseFunc) { g.sendMessages(ctx, end, p) })
+	g.Spawn(func() {
+		transport.Redial(p.ctx, func(ctx context.Context, end context.CancelCauseFunc) { g.sendMessages(ctx, end, p) })
 	})
-	g.spawn(func() {
-		redial(p.ctx, func(ctx context.Context, end context.CancelCauseFunc) { g.sendGossip(ctx, end, p) })
+	g.Spawn(func() {
+		transport.Redial(p.ctx, func(ctx context.Context, end context.CancelCauseFunc) { g.sendGossip(ctx, end, p) })
 	})
-	g.spawn(func() {
-		for sleep(p.ctx, time.Second) {
+	g.Spawn(func() {
+		for transport.Sleep(p.ctx, time.Second) {
 			g.rediscover(p)
 			g.notifyMissedObject(p)
 		}
@@ -85,7 +72,7 @@ func (g *group) ensurePeer(id uint64, addr string) *peer {
 }
 
 // syncPeers adds and removes peers to match a new membership.
-func (g *group) syncPeers(r *membership) {
+func (g *group) syncPeers(r *membership.State) {
 	for _, m := range r.Members {
 		if m.ID != g.identity.ID {
 			g.ensurePeer(m.ID, m.Addr).listedAt(m.Addr)
@@ -98,19 +85,19 @@ func (g *group) syncPeers(r *membership) {
 		if p := all[id]; p != nil {
 			delete(all, id)
 			p.remove()
-			g.clearPresence(&p.reporter)
+			g.presence.Clear(&p.Reporter)
 		}
 	}
 	g.peers.Store(&all)
 	if slices.Contains(r.Removed, g.identity.ID) {
-		g.fail(ErrRemoved)
+		g.fail(membership.ErrRemoved)
 	}
 }
 
 // listedAt records the peer's address from a membership. It switches to that address only if the address
 // has changed and the peer is down, because the address that the peer reported itself may be newer.
 func (p *peer) listedAt(addr string) {
-	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.alive() {
+	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.Alive() {
 		p.addr.Store(&addr)
 	}
 }
@@ -119,11 +106,11 @@ func (p *peer) listedAt(addr string) {
 // nodes to find each other after all their addresses have changed.
 func (g *group) rediscover(p *peer) {
 	for _, addr := range g.Settings.Join {
-		if p.alive() || nodeInvitation.matches(addr) || addr == g.transport.addr || addr == *p.addr.Load() {
+		if p.Alive() || membership.NodeInvitation.Matches(addr) || addr == g.transport.Addr || addr == *p.addr.Load() {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(p.ctx, connectTimeout)
-		if g.isRunning(ctx, address{p.id, addr}) {
+		ctx, cancel := context.WithTimeout(p.ctx, transport.ConnectTimeout)
+		if g.isRunning(ctx, transport.Address{ID: p.id, Addr: addr}) {
 			p.addr.Store(&addr)
 		}
 		cancel()
@@ -144,21 +131,21 @@ func (g *group) send(set uint64, m *raft.Message) {
 		for _, e := range m.Entries {
 			bytes += len(e.Data)
 		}
-		p.messages.add(raftMessage{m, set}, bytes)
+		p.messages.Add(raftMessage{m, set}, bytes)
 	}
 }
 
 func (g *group) sendMessages(ctx context.Context, end context.CancelCauseFunc, p *peer) {
-	stream, err := g.transport.client(p.address()).Raft(withSet(ctx, g.setID()))
+	stream, err := g.transport.To(p.address()).Raft(transport.WithSet(ctx, g.setID()))
 	if err == nil {
-		err = awaitAccepted(stream, &clusterpb.Empty{}, connectTimeout, end)
+		err = transport.AwaitAccepted(stream, &clusterpb.Empty{}, transport.ConnectTimeout, end)
 	}
 	if err == nil {
 		if p.failure.Swap(nil) != nil {
 			g.Log.Info("node is reachable again", "node", g.nameOf(p.id))
 		}
-		p.messages.reset(true)
-		err = p.messages.drain(ctx, func(all []raftMessage) (err error) {
+		p.messages.Reset(true)
+		err = p.messages.Drain(ctx, func(all []raftMessage) (err error) {
 			for i := 0; i < len(all) && err == nil; i++ {
 				var data []byte
 				if data, err = proto.Marshal(all[i].Message); err == nil {
@@ -170,13 +157,13 @@ func (g *group) sendMessages(ctx context.Context, end context.CancelCauseFunc, p
 	}
 	g.member.Unreachable(p.id)
 	switch {
-	case p.ctx.Err() != nil, g.machine.membership.Load().isLeaving(p.id):
+	case p.ctx.Err() != nil, g.machine.Membership.Load().IsLeaving(p.id):
 	case errors.Is(err, errNodeMoved): // This node missed its split, so it needs a snapshot from the new set.
 		g.fail(ErrBehind)
-	case errors.Is(err, errNodeRemoved):
-		g.fail(ErrRemoved)
+	case errors.Is(err, transport.ErrNodeRemoved):
+		g.fail(membership.ErrRemoved)
 	case errors.Is(err, errPeerRecovered):
-		g.fail(ErrAbandoned)
+		g.fail(membership.ErrAbandoned)
 	case p.failure.Swap(&err) == nil:
 		g.Log.Warn("node is unreachable", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
 	}
@@ -188,11 +175,11 @@ func (s service) Raft(stream clusterpb.Cluster_RaftServer) error {
 	if err := stream.Send(&clusterpb.Empty{}); err != nil {
 		return err
 	}
-	return s.serveUntil(p.ctx, func() error {
-		return receiveAll(stream.Recv, func(c *clusterpb.RaftMessage) error {
+	return s.ServeUntil(p.ctx, func() error {
+		return transport.ReceiveAll(stream.Recv, func(c *clusterpb.RaftMessage) error {
 			m := &raft.Message{}
 			if err := proto.Unmarshal(c.Data, m); err != nil || m.GetFrom() != p.id {
-				return errMalformed
+				return transport.ErrMalformed
 			}
 			s.member.Step(c.Set, m)
 			return nil
@@ -202,15 +189,15 @@ func (s service) Raft(stream clusterpb.Cluster_RaftServer) error {
 
 // sendingPeer returns the node that makes a call, and updates its address from the call's metadata.
 func (g *group) sendingPeer(ctx context.Context) *peer {
-	addr := textField(ctx, addrField)
-	p := g.ensurePeer(numberField(ctx, fromField), addr)
+	addr := transport.TextField(ctx, transport.AddrField)
+	p := g.ensurePeer(transport.NumberField(ctx, transport.FromField), addr)
 	p.addr.Store(&addr)
 	return p
 }
 
 // nameOf returns a member's display name.
 func (g *group) nameOf(id uint64) string {
-	if m := g.machine.membership.Load().byID(id); m != nil {
+	if m := g.machine.Membership.Load().ByID(id); m != nil {
 		return m.Name
 	}
 	return "a new node"

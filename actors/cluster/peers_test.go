@@ -8,8 +8,8 @@ func TestPeer_KeepsAnnouncedAddressOverStaleOne(t *testing.T) {
 	p.addr.Store(new("said")) // The peer has opened a stream, but its first heartbeat has not arrived yet.
 	for _, step := range [][2]string{{"old", "said"}, {"moved", "moved"}} {
 		p.listedAt(step[0])
-		if p.address().addr != step[1] {
-			t.Errorf("after a roster with %q the address is %q, want %q", step[0], p.address().addr, step[1])
+		if p.address().Addr != step[1] {
+			t.Errorf("after a roster with %q the address is %q, want %q", step[0], p.address().Addr, step[1])
 		}
 	}
 }

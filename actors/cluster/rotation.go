@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 
+	"kith.example/actors/cluster/transport"
 	"kith.example/storage"
 )
 
@@ -20,7 +21,7 @@ func (n *Node) LogStore() *storage.DB {
 // AwaitSnapshots waits until the node is not sending a snapshot, whose files may need an old data key.
 func (n *Node) AwaitSnapshots(ctx context.Context) error {
 	for g := n.group.Load(); g != nil && g.copies.Load() > 0; {
-		if !sleep(ctx, pollInterval) {
+		if !transport.Sleep(ctx, transport.PollInterval) {
 			return ctx.Err()
 		}
 	}

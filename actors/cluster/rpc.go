@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 )
-
-// rpcTimeout is the timeout for an RPC to another node.
-const rpcTimeout = 30 * time.Second
 
 // AtLeader registers an RPC and returns a function that any node can call to run do on the leader.
 // Requests and responses are encoded as JSON, so that other packages can add a rare call without a schema. The name
@@ -24,7 +25,7 @@ func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Res
 		if h := n.Leading(); h != nil {
 			return do(h, q)
 		}
-		return a, errNoLeader
+		return a, transport.ErrNoLeader
 	})
 }
 
@@ -38,28 +39,28 @@ func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, erro
 		if t := g.term.Load(); t != nil {
 			return do(t, q)
 		}
-		return a, errNoLeader
+		return a, transport.ErrNoLeader
 	})
 }
 
 // atLeader returns a function that runs do locally, and forwards the request to the leader if do returns
-// errNoLeader. It retries for downTimeout to allow for an election.
+// transport.ErrNoLeader. It retries for gossip.DownTimeout to allow for an election.
 func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(Req) (Resp, error) {
 	register(n, name, do)
 	return func(q Req) (Resp, error) {
-		for end := time.Now().Add(downTimeout); ; {
+		for end := time.Now().Add(gossip.DownTimeout); ; {
 			a, err := do(q)
 			g := n.group.Load()
-			if err != errNoLeader || g == nil {
+			if err != transport.ErrNoLeader || g == nil {
 				return a, err
 			}
-			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.alive() {
-				if err = g.invoke(g.ctx, leader, name, q, &a); !errors.Is(err, errNoLeader) {
+			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.Alive() {
+				if err = g.invoke(g.Ctx, leader, name, q, &a); !errors.Is(err, transport.ErrNoLeader) {
 					return a, err
 				}
 			}
-			if time.Now().After(end) || !sleep(g.ctx, 5*pollInterval) {
-				return a, errNoLeader
+			if time.Now().After(end) || !transport.Sleep(g.Ctx, 5*transport.PollInterval) {
+				return a, transport.ErrNoLeader
 			}
 		}
 	}
@@ -73,7 +74,7 @@ func register[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) {
 	n.procedures.Store(name, procedure(func(request []byte) ([]byte, error) {
 		var q Req
 		if json.Unmarshal(request, &q) != nil {
-			return nil, errInvalidPeerRequest
+			return nil, transport.ErrInvalidPeerRequest
 		}
 		a, err := do(q)
 		if err != nil {
@@ -87,29 +88,15 @@ func register[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) {
 func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
 	do, ok := s.procedures.Load(req.Procedure)
 	if !ok {
-		return nil, errClusterNotUpgraded.With(req.Procedure)
+		return nil, transport.ErrClusterNotUpgraded.With(req.Procedure)
 	}
 	response, err := do.(procedure)(req.Json)
 	return &clusterpb.InvokeResponse{Json: response}, err
 }
 
-// invoke runs a procedure on a peer, and decodes the result into response. It gives up after rpcTimeout.
+// invoke runs a procedure on a peer, and decodes the result into response. It gives up after transport.RpcTimeout.
 func (g *group) invoke(ctx context.Context, p *peer, name string, request, response any) error {
-	return g.transport.invoke(ctx, p.address(), name, request, response)
-}
-
-func (t *transport) invoke(ctx context.Context, to address, name string, request, response any) error {
-	ctx, cancel := context.WithTimeout(ctx, rpcTimeout)
-	defer cancel()
-	text, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
-	reply, err := t.client(to).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(reply.Json, response)
+	return g.transport.Invoke(ctx, p.address(), name, request, response)
 }
 
 // AtNode registers an RPC and returns a function that runs do on the named node, which may be this one. The
@@ -117,24 +104,22 @@ func (t *transport) invoke(ctx context.Context, to address, name string, request
 func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(ctx context.Context, node string, q Req) (Resp, error) {
 	register(n, name, do)
 	return func(ctx context.Context, node string, q Req) (a Resp, err error) {
-		if node == n.Settings.name() {
+		if node == n.Settings.NodeName() {
 			return do(q)
 		}
 		g := n.group.Load()
 		if g == nil {
 			return a, errNotACluster
 		}
-		if m := g.machine.membership.Load().byName(node); m != nil {
-			if p := g.peer(m.ID); p != nil && p.silence() < downTimeout {
+		if m := g.machine.Membership.Load().ByName(node); m != nil {
+			if p := g.peer(m.ID); p != nil && p.Silence() < gossip.DownTimeout {
 				err = g.invoke(ctx, p, name, q, &a)
 				return a, err
 			}
 		}
-		for _, l := range g.sets.clientLinks() {
-			if l.name() == node {
-				err = g.transport.invoke(ctx, address{addr: l.addr}, name, q, &a)
-				return a, err
-			}
+		if to, ok := g.sets.AddressOfNode(node); ok {
+			err = g.transport.Invoke(ctx, to, name, q, &a)
+			return a, err
 		}
 		return a, errors.New("the node is down or has left the cluster")
 	}
@@ -158,7 +143,7 @@ func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) erro
 	toSet := inAnySet(n, name+"_in_set", toPeers)
 	return func(q Req) (err error) {
 		if n.Clustered() {
-			_, err = eachSet(n.Sets(), func(set uint16) (struct{}, error) { return toSet(set, q) })
+			_, err = sets.Each(n.Sets(), func(set uint16) (struct{}, error) { return toSet(set, q) })
 		}
 		return err
 	}
@@ -175,17 +160,17 @@ func (g *group) onQuorum(do func(*peer) error) error {
 	results := make(chan result, len(peers))
 	asked := 0
 	for _, p := range peers {
-		if p.silence() < downTimeout && g.enter() {
+		if p.Silence() < gossip.DownTimeout && g.Enter() {
 			asked++
 			go func() { // Exits at the latest when p.ctx is done.
-				defer g.running.Done()
+				defer g.Exit()
 				results <- result{p.id, do(p)}
 			}()
 		}
 	}
 	errs := []error{errors.New("failed to replicate to a majority of the cluster")}
 	done := map[uint64]bool{g.identity.ID: true}
-	for ; g.machine.membership.Load().quorumMargin(func(id uint64) bool { return done[id] }) < 0; asked-- {
+	for ; g.machine.Membership.Load().QuorumMargin(func(id uint64) bool { return done[id] }) < 0; asked-- {
 		if asked == 0 {
 			return errors.Join(errs...)
 		}
@@ -199,18 +184,18 @@ func (g *group) onQuorum(do func(*peer) error) error {
 // leaderRPCs holds this package's remote calls to the leader.
 type leaderRPCs struct {
 	tenants tenantRPCs
-	invite  func(invitationRecord) (struct{}, error)
+	invite  func(membership.InvitationRecord) (struct{}, error)
 	claim   func(setupClaim) (struct{}, error)
-	admit   func(admission) (struct{}, error)
+	admit   func(membership.Admission) (struct{}, error)
 
 	// These take the ID of a replica set.
-	admitSet         func(uint16, admission) ([]byte, error)
+	admitSet         func(uint16, membership.Admission) ([]byte, error)
 	online           func(uint16, []entity.Ref) ([]entity.Ref, error)
 	finishRollback   func(uint16, struct{}) (struct{}, error)
 	remove, lead     func(uint16, string) (struct{}, error)
 	compare          func(uint16, struct{}) (uint64, error)
 	comparison       func(uint16, uint64) (*ComparisonResult, error)
-	addGatewayKey    func(uint16, gatewayKey) (string, error)
+	addGatewayKey    func(uint16, membership.GatewayKey) (string, error)
 	revokeGatewayKey func(uint16, string) (struct{}, error)
 	split            func(uint16, []string) ([]entity.ShardRange, error)
 	splitDone        func(uint16, entity.ShardRange) (bool, error)
@@ -236,7 +221,7 @@ func (a *leaderRPCs) register(n *Node) {
 	a.finishRollback = inTermOfSet(n, "finish_rollback", (*term).finishRollback)
 	a.online = inAnySet(n, "online", n.onlineInSet)
 	register(n, "online", n.onlineInSet)
-	register(n, describeSetRPC, n.describeSet)
+	register(n, membership.DescribeSetRPC, n.describeSet)
 	a.remove = inTermOfSet(n, "remove", (*term).remove)
 	a.lead = inTermOfSet(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTermOfSet(n, "compare", (*term).compareAll)

@@ -1,13 +1,14 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 )
@@ -22,7 +23,7 @@ func AtOwner[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp
 func AtEachLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(Req) ([]Resp, error) {
 	atOwner := AtOwner(n, name, do)
 	return func(q Req) ([]Resp, error) {
-		return eachSet(n.Sets(), func(set uint16) (Resp, error) { return atOwner(set, q) })
+		return sets.Each(n.Sets(), func(set uint16) (Resp, error) { return atOwner(set, q) })
 	}
 }
 
@@ -32,9 +33,9 @@ func AtOtherLeaders[Req, Resp any](n *Node, name string, do func(Req) Resp) func
 	register(n, name, func(q Req) (Resp, error) { return do(q), nil })
 	return func(q Req) []Resp {
 		others := slices.DeleteFunc(n.Sets(), func(shards entity.ShardRange) bool { return shards == n.Owned() })
-		all, _ := eachSet(others, func(set uint16) (a Resp, err error) { // The cluster's status reports unreachable sets.
+		all, _ := sets.Each(others, func(set uint16) (a Resp, err error) { // The cluster's status reports unreachable sets.
 			g := n.group.Load()
-			ctx, cancel := context.WithTimeout(g.ctx, downTimeout)
+			ctx, cancel := context.WithTimeout(g.Ctx, gossip.DownTimeout)
 			defer cancel()
 			err = g.invokeSet(ctx, set, name, q, &a)
 			return a, err
@@ -48,28 +49,16 @@ func inTermOfSet[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp,
 	return inAnySet(n, name, inTerm(n, name, do))
 }
 
-// eachSet calls do concurrently for every set, and returns the results and the first error.
-func eachSet[Resp any](sets []entity.ShardRange, do func(set uint16) (Resp, error)) ([]Resp, error) {
-	all := make([]Resp, len(sets))
-	errs := make([]error, len(sets))
-	var calls sync.WaitGroup
-	for i, shards := range sets {
-		calls.Go(func() { all[i], errs[i] = do(shards.First) })
-	}
-	calls.Wait()
-	return all, cmp.Or(errs...)
-}
-
 // inAnySet extends a registered procedure to all replica sets. inOwnSet calls it in this node's set. Like
-// atLeader, the result retries for downTimeout to allow for an election.
+// atLeader, the result retries for gossip.DownTimeout to allow for an election.
 func inAnySet[Req, Resp any](n *Node, name string, inOwnSet func(Req) (Resp, error)) func(shard uint16, q Req) (Resp, error) {
 	return func(shard uint16, q Req) (a Resp, err error) {
 		g := n.group.Load()
-		if g == nil || g.machine.membership.Load().Shards.Has(shard) {
+		if g == nil || g.machine.Membership.Load().Shards.Has(shard) {
 			return inOwnSet(q)
 		}
-		for end := time.Now().Add(downTimeout); ; {
-			if err = g.invokeSet(g.ctx, shard, name, q, &a); !errors.Is(err, errNoLeader) || time.Now().After(end) || !sleep(g.ctx, 5*pollInterval) {
+		for end := time.Now().Add(gossip.DownTimeout); ; {
+			if err = g.invokeSet(g.Ctx, shard, name, q, &a); !errors.Is(err, transport.ErrNoLeader) || time.Now().After(end) || !transport.Sleep(g.Ctx, 5*transport.PollInterval) {
 				return a, err
 			}
 		}
@@ -77,17 +66,11 @@ func inAnySet[Req, Resp any](n *Node, name string, inOwnSet func(Req) (Resp, err
 }
 
 // invokeSet runs a procedure on the leader of another replica set, or else on any of its live nodes. It returns
-// errNoLeader if there is none.
+// transport.ErrNoLeader if there is none.
 func (g *group) invokeSet(ctx context.Context, shard uint16, name string, request, response any) error {
-	c := g.sets.clientOf(shard)
-	if c == nil {
-		return errNoLeader
+	to, ok := g.sets.AddressOfSet(shard)
+	if !ok {
+		return transport.ErrNoLeader
 	}
-	leader, _ := c.leaderLink()
-	live := slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return !l.responds(livenessTimeout) })
-	l := preferredLink(live, c.router.id, func(l *nodeLink, _ *Heartbeat) int { return countTrue(l == leader) })
-	if l == nil {
-		return errNoLeader
-	}
-	return g.transport.invoke(ctx, address{addr: l.addr}, name, request, response)
+	return g.transport.Invoke(ctx, to, name, request, response)
 }

@@ -4,13 +4,14 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 )
 
 // ScanShards registers an RPC and returns a function that runs scan over all shards, without moving their
 // rows. With one replica set, scan runs once, on a local snapshot. With several, it runs once per shard on that
-// shard's leader, and sees only that shard and the list of tenants. Each run must finish within rpcTimeout.
+// shard's leader, and sees only that shard and the list of tenants. Each run must finish within transport.RpcTimeout.
 func ScanShards[Result any](n *Node, name string, scan func(entity.Reader) (Result, error)) func() ([]Result, error) {
 	atOwner := AtOwner(n, name, func(_ *host.Host, shard uint16) (none Result, err error) {
 		if err := n.CatchUp(); err != nil {
@@ -45,7 +46,7 @@ type shardReader struct {
 
 func (r shardReader) isVisible(key []byte) bool {
 	shard := binary.BigEndian.Uint16(key)
-	return shard == r.shard || shard == nodeShard || entity.RefOfKey(key) == entity.TenantRegistry
+	return shard == r.shard || shard == membership.NodeShard || entity.RefOfKey(key) == entity.TenantRegistry
 }
 
 // Get implements entity.Reader.

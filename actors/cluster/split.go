@@ -4,7 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/raft"
+	"kith.example/actors/cluster/replica"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 )
 
@@ -15,46 +20,6 @@ import (
 //
 // The membership is the only state of a split, so any later leader finishes it.
 
-// splitRecord describes the new set of an unfinished split. Both sets store it.
-type splitRecord struct {
-	Shards  entity.ShardRange `json:"shards"`
-	Members []uint64          `json:"members"`
-}
-
-// isLeaving reports whether a learner belongs to the new set of an unfinished split. The old set keeps it as
-// a member, because it may not have received the split's entry yet.
-func (r *membership) isLeaving(id uint64) bool {
-	return r.Split != nil && r.Split.Shards != r.Shards && slices.Contains(r.Split.Members, id)
-}
-
-// splitOnto returns the old set's membership after a split onto the given learners.
-func (r *membership) splitOnto(ids []uint64) *membership {
-	next := r.clone()
-	next.Shards.End = (r.Shards.First + r.Shards.End) / 2
-	next.Split = &splitRecord{entity.ShardRange{First: next.Shards.End, End: r.Shards.End}, ids}
-	next.Sets = slices.DeleteFunc(slices.Clone(r.Sets), func(s setRecord) bool { return s.Shards == r.Shards })
-	next.Sets = append(next.Sets, setRecord{next.Shards, next.Members}, setRecord{next.Split.Shards, next.ofNewSet().Members})
-	return next
-}
-
-// ofNewSet returns the first membership of the new set, given that of the split's entry.
-func (r *membership) ofNewSet() *membership {
-	next := r.clone()
-	next.Shards = r.Split.Shards
-	next.Members = nil
-	next.Moved = nil
-	next.Invitations = nil
-	for _, m := range r.Members {
-		m.Voter = true
-		if r.isLeaving(m.ID) {
-			next.Members = append(next.Members, m)
-		} else {
-			next.Moved = append(next.Moved, m.ID)
-		}
-	}
-	return next
-}
-
 // splitTimeout is how long Split waits for a committed split to finish.
 const splitTimeout = time.Minute
 
@@ -63,7 +28,7 @@ const splitTimeout = time.Minute
 // storage that all nodes share. Once the split is committed, it finishes even if Split returns an error.
 func (n *Node) Split(set uint16, onto []string) error {
 	if set >= entity.Shards || n.Ownership().Map.RangeOf(set).First != set {
-		return errSetNotFound.With(set)
+		return transport.ErrSetNotFound.With(set)
 	}
 	halves, err := n.rpcs.split(set, onto)
 	if err != nil {
@@ -74,7 +39,7 @@ func (n *Node) Split(set uint16, onto []string) error {
 		return !done
 	}
 	for end := time.Now().Add(splitTimeout); slices.ContainsFunc(halves, unfinished); {
-		if time.Now().After(end) || !sleep(n.group.Load().ctx, checkInterval) {
+		if time.Now().After(end) || !transport.Sleep(n.group.Load().Ctx, sets.CheckInterval) {
 			return errSplitUnfinished
 		}
 	}
@@ -82,7 +47,7 @@ func (n *Node) Split(set uint16, onto []string) error {
 }
 
 func (t *term) splitDone(half entity.ShardRange) (bool, error) {
-	r := t.machine.membership.Load()
+	r := t.machine.Membership.Load()
 	return r.Split == nil && r.Shards.First == half.First, nil
 }
 
@@ -110,10 +75,10 @@ func (t *term) split(onto []string) ([]entity.ShardRange, error) {
 }
 
 // planSplit checks a split, and returns the membership for its entry.
-func (t *term) planSplit(onto []string) (*membership, error) {
-	r := t.machine.membership.Load()
+func (t *term) planSplit(onto []string) (*membership.State, error) {
+	r := t.machine.Membership.Load()
 	onto = slices.Compact(slices.Sorted(slices.Values(onto)))
-	switch voters := len(r.ids(true)); {
+	switch voters := len(r.IDs(true)); {
 	case r.Split != nil:
 		return nil, errSplitInProgress
 	case r.Shards.End-r.Shards.First < 2:
@@ -123,16 +88,16 @@ func (t *term) planSplit(onto []string) (*membership, error) {
 	}
 	var ids []uint64
 	for _, name := range onto {
-		m := r.byName(name)
+		m := r.ByName(name)
 		if m == nil || m.Voter {
 			return nil, errNotALearner.With(name, r.Shards.First)
 		}
 		ids = append(ids, m.ID)
 	}
-	return r.splitOnto(ids), nil
+	return r.SplitOnto(ids), nil
 }
 
-// awaitLearners fails unless the learners are healthy, and apply the entries so far within livenessTimeout.
+// awaitLearners fails unless the learners are healthy, and apply the entries so far within gossip.LivenessTimeout.
 // The moved shards are unavailable for as long as the learners lag.
 func (t *term) awaitLearners(ids []uint64) error {
 	index := t.member.Status().Applied.Index
@@ -141,14 +106,14 @@ func (t *term) awaitLearners(ids []uint64) error {
 		h := t.heartbeatOf(id)
 		return !present(id) || h == nil || !h.Ready || h.Unfit || h.Applied < index || t.comparison.hasDiffered(id)
 	}
-	for end := time.Now().Add(livenessTimeout); ; {
+	for end := time.Now().Add(gossip.LivenessTimeout); ; {
 		switch i := slices.IndexFunc(ids, lags); {
 		case i < 0:
 			return nil
 		case time.Now().After(end):
 			return errLearnerNotReady.With(t.nameOf(ids[i]))
-		case !sleep(t.ctx, pollInterval):
-			return errNoLeader
+		case !transport.Sleep(t.ctx, transport.PollInterval):
+			return transport.ErrNoLeader
 		}
 	}
 }
@@ -164,7 +129,7 @@ func (t *term) commitRequestedSplit() {
 	next, err := t.planSplit(req.onto)
 	if err == nil {
 		t.Log.Info("splitting the replica set", "keeps", next.Shards.String(), "moves", next.Split.Shards.String(), "onto", req.onto)
-		err = proposalError(t.propose(t.number, &entry{membership: next}))
+		err = proposalError(t.propose(t.number, &replica.Entry{Membership: next}))
 	}
 	req.result <- err
 }
@@ -176,43 +141,39 @@ func (g *group) splitApplied(before, after entity.ShardRange) {
 		return
 	}
 	g.Log.Info("joined a new replica set", "shards", after.String())
-	for _, p := range g.gateways.all() { // Their feeds continue on a node of the old set.
-		if end := p.endStream.Load(); end != nil {
-			(*end)()
-		}
-	}
+	g.feeds.CloseStreams() // They continue on a node of the old set.
 }
 
 // finishSplit removes the other set's nodes and rows, once the new set no longer depends on the old one.
 func (t *term) finishSplit() error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
-	r := t.machine.membership.Load()
+	r := t.machine.Membership.Load()
 	if r.Split == nil || r.Split.Shards != r.Shards && !t.newSetStarted(r.Split) {
 		return nil
 	}
 	for _, m := range r.Members {
-		if !r.isLeaving(m.ID) {
+		if !r.IsLeaving(m.ID) {
 			continue
 		}
-		next := t.machine.membership.Load().without(m.ID)
+		next := t.machine.Membership.Load().Without(m.ID)
 		next.Removed = r.Removed
 		next.Moved = append(next.Moved, m.ID)
 		if err := t.change(m.ID, raft.Removed, next); err != nil {
 			return err
 		}
 	}
-	next := t.machine.membership.Load().clone()
+	next := t.machine.Membership.Load().Clone()
 	next.Split = nil
-	return t.propose(t.number, &entry{membership: next, writes: next.Shards.DropOthers()})
+	return t.propose(t.number, &replica.Entry{Membership: next, Writes: next.Shards.DropOthers()})
 }
 
 // newSetStarted reports whether the new set has a leader, so that a majority of it has durably applied the
 // split. It also waits for the other running learners, which would otherwise need a snapshot.
-func (t *term) newSetStarted(split *splitRecord) bool {
+func (t *term) newSetStarted(split *membership.Split) bool {
 	moved := map[uint64]bool{}
 	led := false
-	for _, h := range t.sets.heartbeats() {
+	for _, h := range t.sets.Heartbeats() {
 		if h.Shards.First == split.Shards.First {
 			moved[h.ID] = true
 			led = led || h.Leader == h.ID

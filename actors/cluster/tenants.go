@@ -8,6 +8,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/replica"
+	"kith.example/actors/cluster/sets"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/pb"
@@ -49,7 +53,7 @@ func (n *Node) SyncTenants() {
 	if !n.Sharded() {
 		return
 	}
-	_, err := eachSet(n.Sets(), func(set uint16) (struct{}, error) { return n.rpcs.tenants.sync(set, struct{}{}) })
+	_, err := sets.Each(n.Sets(), func(set uint16) (struct{}, error) { return n.rpcs.tenants.sync(set, struct{}{}) })
 	if err = errors.Join(err, n.CatchUp()); err != nil {
 		n.Log.Warn("a change to a tenant has not reached every replica set yet", "error", err)
 	}
@@ -68,7 +72,7 @@ func (g *group) numberTenants(lives map[string]uint64) error {
 		if _, err := g.rpcs.tenants.number(g.setID(), lives); err != nil && !waited {
 			g.Log.Warn("waiting for a leader to register new tenants", "error", err)
 		}
-		time.Sleep(heartbeatInterval)
+		time.Sleep(gossip.HeartbeatInterval)
 	}
 }
 
@@ -77,7 +81,7 @@ func (g *group) numberTenants(lives map[string]uint64) error {
 func (g *group) addTenants(lives map[string]uint64) (_ map[string]entity.Tenant, err error) {
 	s := g.member.Status()
 	if !s.Leading {
-		return nil, errNoLeader
+		return nil, transport.ErrNoLeader
 	}
 	var writes []entity.Write
 	if g.setID() != 0 {
@@ -88,7 +92,7 @@ func (g *group) addTenants(lives map[string]uint64) (_ map[string]entity.Tenant,
 		_, writes, err = host.NumberTenants(g.DB, lives)
 	}
 	if err == nil && len(writes) > 0 {
-		err = g.propose(s.Term, &entry{writes: writes})
+		err = g.propose(s.Term, &replica.Entry{Writes: writes})
 	}
 	if err != nil {
 		return nil, proposalError(err)
@@ -98,17 +102,17 @@ func (g *group) addTenants(lives map[string]uint64) (_ map[string]entity.Tenant,
 
 // fetchTenantNumbers has set 0 number the tenants, and returns the writes that store the new numbers.
 func (g *group) fetchTenantNumbers(lives map[string]uint64) (writes []entity.Write, err error) {
-	addrs := slices.Clone(g.sets.seeds) // A node that is starting has no clients of other sets yet.
-	for _, set := range g.machine.membership.Load().Sets {
+	addrs := slices.Clone(g.sets.Seeds) // A node that is starting has no clients of other sets yet.
+	for _, set := range g.machine.Membership.Load().Sets {
 		for i := 0; set.Shards.Has(0) && i < len(set.Members); i++ {
 			addrs = append(addrs, set.Members[i].Addr)
 		}
 	}
 	var numbers map[string]entity.Tenant
 	if !slices.ContainsFunc(addrs, func(addr string) bool {
-		ctx, cancel := context.WithTimeout(withSet(g.ctx, 0), downTimeout)
+		ctx, cancel := context.WithTimeout(transport.WithSet(g.Ctx, 0), gossip.DownTimeout)
 		defer cancel()
-		err = g.transport.invoke(ctx, address{addr: addr}, numberTenantsRPC, lives, &numbers)
+		err = g.transport.Invoke(ctx, transport.Address{Addr: addr}, numberTenantsRPC, lives, &numbers)
 		return err == nil
 	}) {
 		return nil, errors.Join(errors.New("replica set 0 has not assigned the numbers"), err)
@@ -125,11 +129,11 @@ func (g *group) fetchTenantNumbers(lives map[string]uint64) (writes []entity.Wri
 // followTenants acts on the host.TenantState in the heartbeats of the other leaders, until the term ends.
 func (t *term) followTenants() {
 	h := t.runner
-	for t.shards != entity.AllShards && sleep(t.ctx, heartbeatInterval) {
+	for t.shards != entity.AllShards && transport.Sleep(t.ctx, gossip.HeartbeatInterval) {
 		own := h.TenantState()
 		outdated := false
 		var deleted [entity.Shards]uint64 // stays 0 for the shards of an unreachable set
-		for _, other := range append(t.sets.heartbeats(), &Heartbeat{Shards: t.shards, Tenants: own}) {
+		for _, other := range append(t.sets.Heartbeats(), &gossip.Heartbeat{Shards: t.shards, Tenants: own}) {
 			h.StartConsumers(other.Tenants)
 			outdated = outdated || other.Tenants.Version > own.Version && other.Shards.Has(entity.TenantRegistry.Shard())
 			for shard := range other.Shards.All() {
@@ -154,7 +158,7 @@ func (t *term) syncTenants() error {
 	}
 	t.tenantsMu.Lock()
 	defer t.tenantsMu.Unlock()
-	ctx, cancel := context.WithTimeout(t.ctx, downTimeout)
+	ctx, cancel := context.WithTimeout(t.ctx, gossip.DownTimeout)
 	defer cancel()
 	var encoded []byte
 	var changed pb.ListTenantsResponse

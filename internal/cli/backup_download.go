@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/internal/backup"
 	"kith.example/internal/config"
@@ -98,7 +98,7 @@ func (d download) mergeSets(ctx context.Context, cfg config.Config, dirs []strin
 		}
 		defer func() { err = errors.Join(err, db.Close()) }()
 		first = cmp.Or(first, db)
-		shards, readErr := cluster.StoredShards(db)
+		shards, readErr := nodedir.StoredShards(db)
 		if readErr != nil {
 			return readErr
 		}

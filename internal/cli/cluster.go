@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/admin"
@@ -44,12 +46,12 @@ func (f *ClusterFlags) do(req adminapi.ClusterRequest, answer any) error {
 
 // change sends req and prints the resulting cluster status.
 func (f *ClusterFlags) change(out io.Writer, req adminapi.ClusterRequest) error {
-	var s cluster.Status
+	var s health.Status
 	if err := f.do(req, &s); err != nil {
 		return err
 	}
 	if req.Do == adminapi.ClusterRemove && req.Name == s.Node {
-		s = cluster.Status{Node: s.Node, Verdict: s.Node + " was removed and is shutting down. Check the status on another node."}
+		s = health.Status{Node: s.Node, Verdict: s.Node + " was removed and is shutting down. Check the status on another node."}
 	}
 	return printCluster(out, s, f.JSON)
 }
@@ -133,7 +135,7 @@ func (c *ClusterRevokeCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterRevokeCmd) Execute(out io.Writer) error {
-	var s cluster.Status
+	var s health.Status
 	if err := c.do(adminapi.ClusterRequest{Do: adminapi.ClusterRevoke, Name: c.ID}, &s); err != nil {
 		return err
 	}
@@ -260,7 +262,7 @@ func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	err = server.Recover(cfg, server.NewLog(cfg.Log), func(r cluster.Recovery) error {
+	err = server.Recover(cfg, server.NewLog(cfg.Log), func(r nodedir.Recovery) error {
 		role := "a single-node cluster"
 		if r.Shards != entity.AllShards {
 			role = fmt.Sprint("the only node of replica set ", r.Shards.First)
@@ -292,7 +294,7 @@ func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 }
 
 // checkDataLoss returns an error unless the other replica sets confirm that the node is up to date, or the operator accepts the loss.
-func (c *ClusterRecoverCmd) checkDataLoss(r cluster.Recovery) error {
+func (c *ClusterRecoverCmd) checkDataLoss(r nodedir.Recovery) error {
 	switch {
 	case c.AcceptDataLoss:
 		return nil

@@ -12,7 +12,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/health"
 )
 
 // ClusterStatusCmd shows the status of the cluster.
@@ -31,7 +32,7 @@ func (c *ClusterStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterStatusCmd) Execute(out io.Writer) error {
-	var s cluster.Status
+	var s health.Status
 	if err := c.call(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
 		return err
 	}
@@ -44,7 +45,7 @@ func (c *ClusterStatusCmd) Execute(out io.Writer) error {
 	return nil
 }
 
-func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
+func printCluster(out io.Writer, s health.Status, asJSON bool) error {
 	if asJSON {
 		return printJSON(out, s)
 	}
@@ -70,7 +71,7 @@ func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
 	return cmp.Or(err, printErr)
 }
 
-func printSets(table io.Writer, sets []cluster.SetStatus) {
+func printSets(table io.Writer, sets []health.SetStatus) {
 	fmt.Fprintln(table, "SET\tSHARDS\tSTATE\tLEADER\tSPARE\tCOMMANDS/S\tLEADER CPU\tSTORE")
 	for _, set := range sets {
 		state, load := "ready", "-\t-\t-"
@@ -82,7 +83,7 @@ func printSets(table io.Writer, sets []cluster.SetStatus) {
 		case set.Splitting:
 			state = "splitting"
 		}
-		if l := set.Load; l != (cluster.Load{}) {
+		if l := set.Load; l != (gossip.Load{}) {
 			load = fmt.Sprintf("%.0f\t%.0f%%\t%s", l.Commands, l.CPUPercent, sizeText(int64(l.StoreBytes)))
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%d\t%s\n", set.ID, set.Shards, state, cmp.Or(set.Leader, "-"), max(0, set.Spare), load)
@@ -90,7 +91,7 @@ func printSets(table io.Writer, sets []cluster.SetStatus) {
 	fmt.Fprintln(table)
 }
 
-func printNodes(table io.Writer, s cluster.Status) {
+func printNodes(table io.Writer, s health.Status) {
 	row := func(name string, set any, rest string) {
 		if len(s.Sets) > 1 {
 			name += fmt.Sprint("\t", set)
@@ -106,7 +107,7 @@ func printNodes(table io.Writer, s cluster.Status) {
 	fmt.Fprintln(table)
 }
 
-func nodeCells(n cluster.NodeStatus) string {
+func nodeCells(n health.NodeStatus) string {
 	if !n.Running {
 		state := "down"
 		if n.AwayMs > 0 {
@@ -122,7 +123,7 @@ func nodeCells(n cluster.NodeStatus) string {
 		n.Role, readiness(n.Ready), n.Behind, n.Connections, float64(n.FreeBytes)/1e9, n.AheadMs, n.Version, backup, n.Address)
 }
 
-func printGateways(table io.Writer, s cluster.Status) {
+func printGateways(table io.Writer, s health.Status) {
 	used := map[string]int{}
 	for i, g := range s.Gateways {
 		if i == 0 {

@@ -20,7 +20,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/demo"
@@ -229,7 +229,7 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 
 // pollStatus updates each process's readiness and returns the cluster status, preferably as reported by a
 // ready node.
-func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
+func (d *devCluster) pollStatus(ctx context.Context) (s health.Status) {
 	s.Verdict = "No node is responding."
 	fromReady := false
 	for i := range len(d.nodes) {
@@ -238,7 +238,7 @@ func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 		ready := false
 		if admin.Addr != "" {
 			ready = isReady(ctx, admin.Addr)
-			if its := (cluster.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") &&
+			if its := (health.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") &&
 				admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
 				s = its
 				fromReady = ready
@@ -286,25 +286,25 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 	}
 }
 
-func leads(s cluster.Status, name string) bool {
-	return slices.ContainsFunc(s.Sets, func(set cluster.SetStatus) bool { return set.Leader == name })
+func leads(s health.Status, name string) bool {
+	return slices.ContainsFunc(s.Sets, func(set health.SetStatus) bool { return set.Leader == name })
 }
 
 // setColumn returns the status table's cell for the replica set of a process. It is empty with only one set.
-func setColumn(s cluster.Status, name string) string {
+func setColumn(s health.Status, name string) string {
 	if len(s.Sets) < 2 {
 		return ""
 	}
 	label := ""
 	for _, set := range s.Sets {
-		if slices.ContainsFunc(set.Nodes, func(n cluster.NodeStatus) bool { return n.Name == name }) {
+		if slices.ContainsFunc(set.Nodes, func(n health.NodeStatus) bool { return n.Name == name }) {
 			label = fmt.Sprint("set ", set.ID)
 		}
 	}
 	return fmt.Sprintf("%-8s", label)
 }
 
-func (d *devCluster) statusTable(s cluster.Status) string {
+func (d *devCluster) statusTable(s health.Status) string {
 	p := paletteFor(d.out)
 	text := "\n"
 	width := len(d.name(len(d.nodes) - 1))

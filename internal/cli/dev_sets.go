@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 )
 
@@ -67,7 +67,7 @@ func (d *devCluster) startS3(ctx context.Context, program string) error {
 
 // split moves half of the shards to the nodes that did not become voters.
 func (d *devCluster) split(ctx context.Context) error {
-	healthy := func() bool { return cluster.IsHealthy(d.pollStatus(ctx), d.nodeCount, devNodes) }
+	healthy := func() bool { return health.IsHealthy(d.pollStatus(ctx), d.nodeCount, devNodes) }
 	if err := awaitSetup(ctx, healthy); err != nil {
 		return err
 	}

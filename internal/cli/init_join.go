@@ -18,7 +18,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/internal/config"
 	"kith.example/storage/keyfile"
 )
@@ -58,13 +59,13 @@ func (c *InitCmd) join(in io.Reader, out io.Writer) error {
 			return usage("no invitation on standard input")
 		}
 	}
-	m := config.Machine{Invitation: c.Join, Name: cmp.Or(c.Name, cluster.DefaultName()), Dir: filepath.Dir(c.File), DataDir: c.DataDir, Set: c.Set}
+	m := config.Machine{Invitation: c.Join, Name: cmp.Or(c.Name, membership.DefaultName()), Dir: filepath.Dir(c.File), DataDir: c.DataDir, Set: c.Set}
 	for _, setting := range c.Set { // The invitation is bound to the name.
 		if name, ok := strings.CutPrefix(setting, "cluster.name="); ok {
 			m.Name = name
 		}
 	}
-	setup, inviter, err := requestSetup(context.Background(), cluster.Settings{Name: m.Name, Join: []string{c.Join}})
+	setup, inviter, err := requestSetup(context.Background(), membership.Settings{Name: m.Name, Join: []string{c.Join}})
 	if err != nil {
 		return err
 	}
@@ -86,8 +87,8 @@ func (c *InitCmd) join(in io.Reader, out io.Writer) error {
 	return c.startUnit(out)
 }
 
-func requestSetup(ctx context.Context, s cluster.Settings) (setup config.Setup, inviter string, err error) {
-	text, inviter, err := cluster.RequestSetup(ctx, s, describeMachine())
+func requestSetup(ctx context.Context, s membership.Settings) (setup config.Setup, inviter string, err error) {
+	text, inviter, err := nodedir.RequestSetup(ctx, s, describeMachine())
 	if err == nil {
 		err = json.Unmarshal(text, &setup)
 	}
@@ -97,7 +98,7 @@ func requestSetup(ctx context.Context, s cluster.Settings) (setup config.Setup, 
 // describeMachine returns a text that is the same for each run on this machine.
 func describeMachine() string {
 	id, _ := os.ReadFile("/etc/machine-id") // Containers have none, but each has its own hostname.
-	return string(id) + cluster.DefaultName()
+	return string(id) + membership.DefaultName()
 }
 
 // ownAddress returns --address, or else this machine's address on the route to the inviting node.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/gateway/auth"
@@ -334,7 +334,7 @@ func readShards(store storage.Location) (entity.ShardRange, error) {
 	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, Salvage: func(string, error) {}, Logger: slog.New(slog.DiscardHandler)})
 	switch {
 	case err == nil:
-		shards, _ := cluster.StoredShards(db) // Damage yields all shards.
+		shards, _ := nodedir.StoredShards(db) // Damage yields all shards.
 		return shards, db.Close()
 	case errors.Is(err, keyring.ErrUnknownKey), errors.Is(err, storage.ErrInUse):
 		return entity.AllShards, err

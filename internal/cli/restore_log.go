@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/internal/backup"
 	"kith.example/internal/config"
@@ -165,7 +165,7 @@ func (r *rollForward) replaySet(ctx context.Context, dir, files string, cut *bac
 		return r.checkpointError(err)
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	shards, err := cluster.StoredShards(db)
+	shards, err := nodedir.StoredShards(db)
 	if err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (r *rollForward) replaySet(ctx context.Context, dir, files string, cut *bac
 	if err != nil {
 		return fmt.Errorf("replay the log: %w", err)
 	}
-	if _, err := cluster.AdoptContract(db); err != nil {
+	if _, err := nodedir.AdoptContract(db); err != nil {
 		return err
 	}
 	if cut != nil && result.Reached.Revision < cut.Revisions[shards.First] {

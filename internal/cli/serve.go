@@ -13,6 +13,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
 	"kith.example/internal/server/gctune"
@@ -60,7 +61,7 @@ func (c *ServeCmd) Run() error {
 	}
 	for {
 		switch err := c.serve(cfg, log); {
-		case cluster.IsRemoved(err):
+		case membership.IsRemoved(err):
 			return codedError{err, exitRemoved}
 		case !errors.Is(err, cluster.ErrBehind):
 			return err

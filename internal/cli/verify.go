@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/internal/backup"
@@ -223,7 +223,7 @@ func verify(store unlockedStore, filesDir string, terminal io.Writer, found func
 	view := db.View()
 	defer func() { err = errors.Join(err, view.Close()) }()
 	part := entity.StorePart{Rows: storage.SkipDamaged(view, func(l storage.Gap) { damage(lostText(l)) })}
-	part.Shards, _ = cluster.StoredShards(view) // The scan reports an unreadable row.
+	part.Shards, _ = nodedir.StoredShards(view) // The scan reports an unreadable row.
 	report.Shards = part.Shards.String()
 	report.Counts, err = registry.VerifyPart(part, problem, func(so entity.VerifyStats) {
 		far.show("%d rows, %d entities, %d problems", so.Rows, so.Entities, n)

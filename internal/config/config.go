@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/host"
 	"kith.example/actors/policy"
 	"kith.example/gateway/certs"
@@ -64,7 +64,7 @@ type Config struct {
 	Keyring *keyring.Keyring `toml:"-"`
 	// Cluster configures replication across nodes. A single server needs none of these settings, and `kith
 	// cluster invite` can turn it into a cluster without a restart.
-	Cluster cluster.Settings `toml:"cluster"`
+	Cluster membership.Settings `toml:"cluster"`
 	// Files configures storage for uploaded images, videos, voice messages and documents.
 	Files files.Config `toml:"files"`
 	// LinkPreviews configures which sites get link previews. To turn previews off, set
@@ -320,7 +320,7 @@ func Default() Config {
 		MaxConnectionsPerAddress: 200,
 		MaxUnauthenticated:       3000,
 
-		Cluster:         cluster.DefaultSettings(),
+		Cluster:         membership.DefaultSettings(),
 		Tracing:         tracing.DefaultConfig(),
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),

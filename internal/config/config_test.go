@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/policy"
 	"kith.example/gateway/auth"
 	"kith.example/gateway/httpapi"
@@ -144,7 +144,7 @@ func TestLoad_FileSetsEveryType(t *testing.T) {
 		MaxConnections:  500,
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
-		Cluster:         cluster.DefaultSettings(),
+		Cluster:         membership.DefaultSettings(),
 		Tracing:         tracing.Config{SampleOneIn: 1000},
 		Platform:        Platform{Plan: freePlan},
 		Log:             Log{slog.LevelDebug, "json"},

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/policy"
 	"kith.example/actors/user"
 	"kith.example/internal/legal/processors"
 )
 
 // ClusterSettings returns the cluster settings, including this node's region.
-func (c Config) ClusterSettings() cluster.Settings {
+func (c Config) ClusterSettings() membership.Settings {
 	c.Cluster.Region = c.Region
 	return c.Cluster
 }

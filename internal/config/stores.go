@@ -9,7 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/internal/backup"
 	"kith.example/internal/datadir"
 	"kith.example/storage"
@@ -69,7 +70,7 @@ func (c *Config) rehearseIfMarked() {
 	}
 	c.Backup = backup.DefaultConfig()
 	c.Operator.Socket = ""
-	c.Cluster = cluster.DefaultSettings()
+	c.Cluster = membership.DefaultSettings()
 	c.Calls.Listen, c.Calls.PublicAddress = "127.0.0.1:0", ""
 	c.Calls.LiveKit = Default().Calls.LiveKit // A rehearsal would close the real server's rooms.
 	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.Files, datadir.Objects)); err == nil {
@@ -79,8 +80,8 @@ func (c *Config) rehearseIfMarked() {
 }
 
 // ClusterFolders returns the directories that a cluster node uses.
-func (c Config) ClusterFolders() cluster.Folders {
-	return cluster.Folders{
+func (c Config) ClusterFolders() nodedir.Folders {
+	return nodedir.Folders{
 		Data: c.DataDir, Store: filepath.Join(c.DataDir, datadir.Store), Keys: c.Keyring,
 		Shared: []string{datadir.Fingerprints, datadir.RestoredFile}, SecretDir: datadir.Keys, SharedSecrets: datadir.SigningKeys,
 	}

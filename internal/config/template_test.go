@@ -30,7 +30,7 @@ var configSources = []string{
 	"../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
 	"../service/premium/config.go", "plans.go", "../livekit/config.go", "../../storage/keyring/config.go",
-	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
+	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/membership/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 
 // documented returns each field's doc comment, keyed by "package.Type.Field", and its TOML key, keyed by field name.

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/health"
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/internal/monitor"
 	"kith.example/storage/objects"
@@ -96,14 +98,14 @@ func (s peerReadingStore) Open(ctx context.Context, name string, offset, length 
 }
 
 // Location returns where this node keeps its files.
-func (s *Store) Location() cluster.FileLocation {
+func (s *Store) Location() gossip.FileLocation {
 	switch {
 	case !s.Config.Files.S3.Set():
-		return cluster.FilesOnDisk
+		return gossip.FilesOnDisk
 	case s.fileMove.remains.Load():
-		return cluster.FilesMoving
+		return gossip.FilesMoving
 	}
-	return cluster.FilesInS3
+	return gossip.FilesInS3
 }
 
 // RemainsOnDisk reports whether files.s3 is set, but this node's disk still has files.
@@ -125,7 +127,7 @@ func (s *Store) PlanMove(string, struct{}) (plan FileMovePlan, err error) {
 	status := s.Host.Status()
 	nodes := status.AllNodes()
 	if len(nodes) == 0 {
-		nodes = []cluster.NodeStatus{{Name: status.Node, Running: true}}
+		nodes = []health.NodeStatus{{Name: status.Node, Running: true}}
 	}
 	var onDisk []string
 	for _, node := range nodes {
@@ -135,9 +137,9 @@ func (s *Store) PlanMove(string, struct{}) (plan FileMovePlan, err error) {
 		switch {
 		case !node.Running:
 			plan.Unreachable = append(plan.Unreachable, node.Name)
-		case node.Files == cluster.FilesOnDisk:
+		case node.Files == gossip.FilesOnDisk:
 			onDisk = append(onDisk, node.Name)
-		case node.Files == cluster.FilesMoving:
+		case node.Files == gossip.FilesMoving:
 			plan.Nodes = append(plan.Nodes, node.Name)
 		}
 	}

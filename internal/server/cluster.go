@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 	"kith.example/actors/policy"
@@ -40,7 +42,7 @@ func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	if err := rollback.PrepareRestoredSet(ctx, cfg, log); err != nil {
 		return err
 	}
-	return cluster.Prepare(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), log)
+	return nodedir.Prepare(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), log)
 }
 
 func (n *Node) clusterService() service {
@@ -82,22 +84,22 @@ func (n *Node) lead(ctx context.Context, h *host.Host) {
 	n.catchUp(ctx, h, h.Now().Add(-overdueFor))
 }
 
-func (n *Node) about() cluster.NodeInfo {
+func (n *Node) about() gossip.NodeInfo {
 	filesAt, hasFiles := n.fileStore.SyncState()
-	return cluster.NodeInfo{
+	return gossip.NodeInfo{
 		Settings: n.settingsHash, FilesAt: filesAt, HasFiles: hasFiles, Connections: n.hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 		Backup: n.backups.LastListed(), Capacity: n.Config.MaxConnections, Load: n.recentLoad(),
 		Files: n.fileStore.Location(), LacksRelayAddress: n.lacksRelayAddress,
 	}
 }
 
-func (n *Node) recentLoad() cluster.Load {
+func (n *Node) recentLoad() gossip.Load {
 	m := n.monitor.Load()
 	if m == nil {
-		return cluster.Load{}
+		return gossip.Load{}
 	}
 	s := m.Latest()
-	return cluster.Load{
+	return gossip.Load{
 		Commands:   s[monitor.Commands],
 		CPUPercent: math.Round(100 * s[monitor.CoresUsed] / max(1, s[monitor.Cores])),
 		StoreBytes: uint64(s[monitor.Stored]),
@@ -135,7 +137,7 @@ func (s localSubmitter) Submit(c *entity.Call, done func(entity.Result)) { s.Sub
 
 // Recover makes a stopped node the only member of its replica set. It calls agree first, and changes nothing if
 // agree returns an error.
-func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
+func Recover(cfg config.Config, log *slog.Logger, agree func(nodedir.Recovery) error) error {
 	keepFilesPrivate()
 	if is, _ := storage.IsStore(cfg.ClusterFolders().Store); !is { // OpenStore would create an empty store.
 		return fmt.Errorf("%s has no store; specify the surviving node's data directory", cfg.DataDir)
@@ -147,7 +149,7 @@ func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) e
 	if err != nil {
 		return err
 	}
-	err = cluster.Recover(context.Background(), cfg.Cluster, cfg.ClusterFolders(), db, log, func(r cluster.Recovery) error {
+	err = nodedir.Recover(context.Background(), cfg.Cluster, cfg.ClusterFolders(), db, log, func(r nodedir.Recovery) error {
 		if err := agree(r); err != nil {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/entity"
 	"kith.example/actors/policy"
 	"kith.example/actors/tenancy"
@@ -86,8 +87,8 @@ func (g *Gateway) openSessions() error {
 	g.Cluster, err = cluster.NewGateway(cluster.GatewayConfig{
 		Settings: g.Config.Cluster, Version: Version, Registry: registry, Sessions: g.hub, Log: g.Log, UpdateTenants: g.updateTenants, Policy: g.Tenants.Policy,
 		NodesFile: filepath.Join(g.Config.DataDir, datadir.NodesFile),
-		Describe: func() cluster.NodeInfo {
-			return cluster.NodeInfo{Connections: g.hub.Sessions(), Capacity: g.Config.MaxConnections}
+		Describe: func() gossip.NodeInfo {
+			return gossip.NodeInfo{Connections: g.hub.Sessions(), Capacity: g.Config.MaxConnections}
 		},
 	})
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/gateway/socket"
@@ -61,7 +61,7 @@ func (n *Node) checkDisk() error {
 // checkWritesElsewhere takes a node with a nearly full disk out of the load balancer only if another node can
 // serve its clients better. Otherwise they would also lose reads, and the deletions that free the space.
 func (n *Node) checkWritesElsewhere() error {
-	if n.DB.Low() && slices.ContainsFunc(n.Host.Status().Nodes, func(peer cluster.NodeStatus) bool {
+	if n.DB.Low() && slices.ContainsFunc(n.Host.Status().Nodes, func(peer health.NodeStatus) bool {
 		return peer.Name != n.Host.Name() && peer.Running && peer.Ready && !peer.DiskLow
 	}) {
 		return errors.New("the disk is nearly full, so clients should use another node")

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
 )
@@ -107,8 +107,8 @@ func (tb *testbed) addGateways(count int) *loadtest.Server {
 }
 
 // hasAllGateways reports whether a node's status lists every gateway as ready.
-func (tb *testbed) hasAllGateways(s cluster.Status) bool {
-	return len(s.Gateways) == len(tb.gateways) && !slices.ContainsFunc(s.Gateways, func(g cluster.GatewayStatus) bool { return !g.Ready })
+func (tb *testbed) hasAllGateways(s health.Status) bool {
+	return len(s.Gateways) == len(tb.gateways) && !slices.ContainsFunc(s.Gateways, func(g health.GatewayStatus) bool { return !g.Ready })
 }
 
 // serves reports whether a gateway answers on its client port. A node's status of it can be out of date.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
@@ -148,11 +148,11 @@ func (n *node) join(member *node) {
 }
 
 // status returns the node's cluster status, or the zero value if it does not respond.
-func (n *node) status() (s cluster.Status) {
+func (n *node) status() (s health.Status) {
 	ctx, cancel := context.WithTimeout(n.testbed.ctx, statusTimeout)
 	defer cancel()
 	if n.Cluster(ctx, adminapi.ClusterRequest{}, &s) != nil {
-		return cluster.Status{}
+		return health.Status{}
 	}
 	return s
 }

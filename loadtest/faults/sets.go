@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
@@ -73,7 +73,7 @@ func (tb *testbed) owners(shards entity.ShardRange) []*node {
 
 // hasExpectedOwners reports whether s assigns exactly the expected shards to each node. The expected ranges
 // never overlap, so if this holds for every node's status, each shard has one owner.
-func (tb *testbed) hasExpectedOwners(s cluster.Status) bool {
+func (tb *testbed) hasExpectedOwners(s health.Status) bool {
 	listed := map[string]string{}
 	for _, set := range s.Sets {
 		for _, n := range set.Nodes {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/actors/entity"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest"
@@ -146,9 +147,9 @@ func (tb *testbed) awaitHealthy() {
 			for _, set := range status.Sets {
 				leaders = append(leaders, tb.byName(set.Leader))
 			}
-			if !cluster.IsHealthy(status, len(tb.nodes), nodeCount) || !tb.hasAllGateways(status) || !tb.hasExpectedOwners(status) ||
+			if !health.IsHealthy(status, len(tb.nodes), nodeCount) || !tb.hasAllGateways(status) || !tb.hasExpectedOwners(status) ||
 				slices.Contains(leaders, nil) || i > 0 && !slices.Equal(leaders, tb.leaders) ||
-				slices.ContainsFunc(status.Nodes, func(n cluster.NodeStatus) bool { return n.DiskLow }) {
+				slices.ContainsFunc(status.Nodes, func(n health.NodeStatus) bool { return n.DiskLow }) {
 				return false
 			}
 			tb.leaders = leaders

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/gateway/auth"
 	"kith.example/internal/datadir"
 	"kith.example/internal/datadir/datadirtest"
@@ -116,7 +116,7 @@ func TestAtRest_NoCanaryInCluster(t *testing.T) {
 	a.wantEqualStores(t, len(nodes))
 
 	var member struct{ Key string }
-	text, err := a.DB.Keys().ReadSecret(filepath.Join(a.Dir, cluster.Folder, "member.json"))
+	text, err := a.DB.Keys().ReadSecret(filepath.Join(a.Dir, nodedir.Folder, "member.json"))
 	must(t, err)
 	must(t, json.Unmarshal(text, &member))
 	canaries := []string{logCanary, member.Key}
@@ -130,7 +130,7 @@ func TestAtRest_NoCanaryInCluster(t *testing.T) {
 		s.Close(t)
 		wantInFiles(t, filepath.Join(s.Dir, datadir.Store), messageCanary, logCanary)
 		wantInFiles(t, filepath.Join(s.Dir, datadir.Index), messageCanary)
-		wantInFiles(t, filepath.Join(s.Dir, cluster.Folder), logCanary, member.Key)
+		wantInFiles(t, filepath.Join(s.Dir, nodedir.Folder), logCanary, member.Key)
 		wantUnreadable(t, s.Dir, canaries)
 	}
 }

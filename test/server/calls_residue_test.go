@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
 	"kith.example/gateway/turnclient"
@@ -62,7 +62,7 @@ func wantNoCallResidue(t *testing.T, logs string, nodes ...*testServer) {
 		wantInFiles(t, filepath.Join(node.Dir, datadir.Store), plainText)
 		dirs = append(dirs, node.Dir)
 		if len(nodes) > 1 {
-			wantInFiles(t, filepath.Join(node.Dir, cluster.Folder, "log"), plainText)
+			wantInFiles(t, filepath.Join(node.Dir, nodedir.Folder, "log"), plainText)
 		}
 	}
 	secrets := withBase64(canarySDP, canaryCandidateIP, canarySourceIP, canaryMedia)

@@ -10,7 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
@@ -146,7 +147,7 @@ func TestInitJoin_GivesKeyToOneMachine(t *testing.T) {
 	if left, _ := os.ReadDir(dir); len(left) > 0 {
 		t.Errorf("the second machine has received %s", left[0].Name())
 	}
-	_, _, err = cluster.RequestSetup(t.Context(), cluster.Settings{Name: "b", Join: []string{invitation}}, "another machine")
+	_, _, err = nodedir.RequestSetup(t.Context(), membership.Settings{Name: "b", Join: []string{invitation}}, "another machine")
 	servertest.WantError(t, "another machine", err, claimed)
 	_, err = servertest.StartNode(t, t.TempDir(), "c", "cluster.listen="+servertest.UniqueAddr(), "cluster.join="+invitation)
 	servertest.WantError(t, "joining under another name", err, claimed)

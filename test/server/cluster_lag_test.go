@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/actors/pb"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
@@ -181,7 +181,7 @@ func TestClusterFiles_NodeReportsMissingFile(t *testing.T) {
 	c.Close(t)
 	c.restart(t, "storage.min_free_bytes=1024GiB")
 	hasFiles := func() bool {
-		return slices.ContainsFunc(b.Host.Status().Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
+		return slices.ContainsFunc(b.Host.Status().Nodes, func(n health.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
 	}
 	servertest.Eventually(t, "it has looked", hasFiles)
 	time.Sleep(time.Second) // Node c checks its files again for each peer that it connects to.

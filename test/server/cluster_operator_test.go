@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
@@ -187,7 +189,7 @@ func TestClusterRemove_ReassignsVotes(t *testing.T) {
 	d := startNode(t, t.TempDir(), "d", b.invite(t)...).awaitReady(t)
 	servertest.WantError(t, "to lead without a vote", a.Host.TransferLeadership("d"), "it is not a voter")
 	must(t, b.Host.Remove("a"))
-	if err := a.awaitFailure(t); !errors.Is(err, cluster.ErrRemoved) {
+	if err := a.awaitFailure(t); !errors.Is(err, membership.ErrRemoved) {
 		t.Errorf("the removed leader ends with %v", err)
 	}
 	awaitHealthy(t, b, c, d)
@@ -390,7 +392,7 @@ func TestClusterRecover_ClosesLogBeforeDeletingIt(t *testing.T) {
 	events, err := syscall.InotifyInit1(syscall.IN_CLOEXEC | syscall.IN_NONBLOCK)
 	must(t, err)
 	defer syscall.Close(events)
-	must(t, server.Recover(a.Config, a.Log, func(cluster.Recovery) error {
+	must(t, server.Recover(a.Config, a.Log, func(nodedir.Recovery) error {
 		// The log is open now. Deleting a file changes its link count, which is IN_ATTRIB.
 		_, err := syscall.InotifyAddWatch(events, filepath.Join(a.Dir, "cluster", "log", "LOCK"), syscall.IN_CLOSE|syscall.IN_ATTRIB)
 		return err

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/internal/datadir"
@@ -111,7 +111,7 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 	for _, node := range slices.Backward(nodes) {
 		node.Close(t)
 		ordinary[filepath.Join(node.Dir, datadir.Store)] = []string{plainText}
-		ordinary[filepath.Join(node.Dir, cluster.Folder, "log")] = []string{plainText}
+		ordinary[filepath.Join(node.Dir, nodedir.Folder, "log")] = []string{plainText}
 		ordinary[node.Dir] = nil
 	}
 	hidden := withBase64(hiddenText, hiddenFile, ann.RecoveryKey())
@@ -152,7 +152,7 @@ func (s *testServer) records(t *testing.T, logs string) [][]byte {
 	for path := range files {
 		all = append(all, files.RowVersions(t, path)...)
 	}
-	return slices.Concat(all, s.currentRows(t, datadir.Store), s.currentRows(t, filepath.Join(cluster.Folder, "log")))
+	return slices.Concat(all, s.currentRows(t, datadir.Store), s.currentRows(t, filepath.Join(nodedir.Folder, "log")))
 }
 
 func (s *testServer) currentRows(t *testing.T, dir string) (all [][]byte) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 	"kith.example/gateway/socket"
 	"kith.example/internal/cli"
@@ -79,7 +79,7 @@ func (g *testGateway) clientFor(t *testing.T, user string) httpClient {
 // feed returns the name of the node that the gateway subscribes to, as reported to s, or "".
 func (g *testGateway) feed(s *testServer) string {
 	all := s.Host.Status().Gateways
-	if i := slices.IndexFunc(all, func(o cluster.GatewayStatus) bool { return o.Name == g.Cluster.Name() && o.Ready }); i >= 0 {
+	if i := slices.IndexFunc(all, func(o health.GatewayStatus) bool { return o.Name == g.Cluster.Name() && o.Ready }); i >= 0 {
 		return all[i].Feed
 	}
 	return ""

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/membership"
 	"kith.example/actors/pb"
 	"kith.example/internal/cli"
 	"kith.example/internal/server/servertest"
@@ -76,7 +76,7 @@ func TestSetsRecover_LosesOnlyWhatTheSurvivorLacks(t *testing.T) {
 		t.Error(err)
 	}
 
-	if old, err := tryStartNode(t, d.Dir, d.Config.Cluster.Name); err == nil && !cluster.IsRemoved(old.awaitFailure(t)) {
+	if old, err := tryStartNode(t, d.Dir, d.Config.Cluster.Name); err == nil && !membership.IsRemoved(old.awaitFailure(t)) {
 		t.Error("an old member did not stop as removed")
 	}
 	e := survivor.addLearner(t, "e")

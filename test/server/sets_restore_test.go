@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/actors/entity"
 	"kith.example/internal/backup"
 	"kith.example/internal/cli"
@@ -50,7 +50,7 @@ func TestSetsRestore_CreatesTheSameSets(t *testing.T) {
 	b := a.splitOff(t, "b", settings...)
 	follower := b.addLearner(t, "c", settings...)
 	servertest.Eventually(t, "the follower is ready", func() bool {
-		return slices.ContainsFunc(a.Host.Status().Sets[1].Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Ready })
+		return slices.ContainsFunc(a.Host.Status().Sets[1].Nodes, func(n health.NodeStatus) bool { return n.Name == "c" && n.Ready })
 	})
 	a.backUp(t, "") // It waits for any automatic backup, which may predate the follower.
 	for _, earlier := range a.Console.Backups().Backups {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/host"
 	"kith.example/internal/config"
 	"kith.example/internal/datadir"
@@ -37,7 +38,7 @@ func (r *Reapplier) registerRollbackRPCs() {
 	r.rpcs.settled = cluster.AtEachLeader(r.Host, "settled", func(h *host.Host, _ struct{}) (bool, error) { return h.Settled(), nil })
 }
 
-// PrepareRestoredSet calls cluster.PrepareRestoredSet on the first start after kith restore --replica-set.
+// PrepareRestoredSet calls nodedir.PrepareRestoredSet on the first start after kith restore --replica-set.
 func PrepareRestoredSet(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	marker := filepath.Join(cfg.DataDir, datadir.RestoredSetFile)
 	backup, err := keyfile.Read(marker)
@@ -50,7 +51,7 @@ func PrepareRestoredSet(ctx context.Context, cfg config.Config, log *slog.Logger
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(cluster.PrepareRestoredSet(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), db, string(backup), log), db.Close()); err != nil {
+	if err := errors.Join(nodedir.PrepareRestoredSet(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), db, string(backup), log), db.Close()); err != nil {
 		return err
 	}
 	return os.Remove(marker)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
 	"kith.example/internal/backup"
 	"kith.example/internal/workgroup"
 )
@@ -34,7 +34,7 @@ func (r *Runner) runCuts() {
 			continue
 		}
 		r.log.cutAt.CompareAndSwap(nil, new(time.Now()))
-		if slices.ContainsFunc(r.node.Status().Sets, func(set cluster.SetStatus) bool { return set.Leader == "" }) {
+		if slices.ContainsFunc(r.node.Status().Sets, func(set health.SetStatus) bool { return set.Leader == "" }) {
 			continue
 		}
 		cut, err := r.takeCut(ctx)

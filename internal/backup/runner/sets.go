@@ -15,6 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/health"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/entity"
 	"kith.example/internal/backup"
 	"kith.example/internal/datadir"
@@ -99,7 +101,7 @@ func (r *Runner) uploadAllSets(ctx context.Context, u backup.Upload) ([]backup.S
 		return nil, err
 	}
 	err = r.node.AtOneInstant(ctx, func(shards entity.ShardRange, index uint64) error {
-		i := slices.IndexFunc(sets, func(set cluster.SetStatus) bool { return set.Shards == shards.String() })
+		i := slices.IndexFunc(sets, func(set health.SetStatus) bool { return set.Shards == shards.String() })
 		if i < 0 {
 			return errors.New("a replica set was split; try again")
 		}
@@ -130,7 +132,7 @@ func (r *Runner) uploadAllSets(ctx context.Context, u backup.Upload) ([]backup.S
 
 // chooseBackupNode returns the ready node that wrote the set's previous backup, because only that node can upload
 // incrementally. Otherwise it prefers a follower. It returns "" if no node is ready.
-func chooseBackupNode(set cluster.SetStatus, previous string) string {
+func chooseBackupNode(set health.SetStatus, previous string) string {
 	var follower, leader string
 	for _, node := range set.Nodes {
 		switch {
@@ -165,7 +167,7 @@ type setBackupJob struct {
 
 // setBackupDir returns the directory for checkpoints. It is on the store's disk, so they consist of hard links.
 func (r *Runner) setBackupDir() string {
-	return filepath.Join(r.Config.DataDir, cluster.Folder, "backup")
+	return filepath.Join(r.Config.DataDir, nodedir.Folder, "backup")
 }
 
 // reserveForBackup starts a job. The job excludes other backups and key rotations, unless its coordinator is this node,
