@@ -175,6 +175,7 @@ func (ms *whatsAppMembers) addNotice(e *entry) {
 			m.leftLine = cmp.Or(m.leftLine, e.line)
 			m.doubt = join{}
 		case meaning != unknownMeaning && isPassive && startsWithName && !isFirst && m.isPresent(): // They added the first one.
+		case meaning == added && i == 0 && len(named) > 1 && m.isPresent() && startsWithStem(words, activeStems): // Arabic puts the verb first.
 		case meaning == joined || meaning == added && !isFirst:
 			m.enter(here)
 		case meaning == added:

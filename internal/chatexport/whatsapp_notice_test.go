@@ -49,6 +49,7 @@ func TestWhatsApp_LeavesOutFormerMembers(t *testing.T) {
 		{hebrew + "[14.3.2024, 9:03:00] Club: ¬Bob יצא/ה", "ann cy", ""},
 		{hebrew + "[14.3.2024, 9:03:00] Club: ¬Ann צירף/ה את Di\n[14.3.2024, 9:04:00] Di: hi", "ann bob cy", ""},
 		{android + "2024-03-14 09:03 - +44 7700 900123 changed to +44 7700 900999\n2024-03-14 09:04 - +44 7700 900999: hi", "ann bob cy", "+44"},
+		{hebrew + "[14.3.2024, 9:03:00] Club: ¬أضاف Ann Di\n[14.3.2024, 9:04:00] Di: hi", "ann bob cy", ""},
 		{android + "2024-03-14 09:03 - Ann removed you", "ann bob cy", "The"},
 		{android + "2024-03-14 09:03 - You left\n2024-03-14 09:04 - Ann: d", "ann bob cy", ""},
 		{android + "2024-03-14 09:03 - Bob lämnade\n2024-03-14 09:04 - Ann tog bort Cy", "ann", ""},
