@@ -19,6 +19,7 @@ import (
 	"kith.example/internal/cli"
 	"kith.example/internal/datadir"
 	"kith.example/internal/server/servertest"
+	"kith.example/internal/service/files"
 )
 
 // These tests cover a node that lags behind the rest of its cluster.
@@ -76,12 +77,15 @@ func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
 	must(t, thief.Call(t.Context(), "Messages.Send", &pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("mine")}, &pb.SendResponse{}))
 	lag.Lock()
 	must(t, a.callWithToken(t, a.DeviceToken(t, "ann", "phone", time.Hour), "Devices.SignOut", `{"device_id":"stolen"}`))
+	open := c.metric(t, "kith_cluster_open_commands", "")
 	sent := make(chan error, 1)
 	go func() {
 		sent <- thief.Call(t.Context(), "Messages.Send",
 			&pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("by the thief")}, &pb.SendResponse{})
 	}()
-	time.Sleep(300 * time.Millisecond) // If the call arrives after this pause, it must still be rejected.
+	servertest.Eventually(t, "c has forwarded or rejected the call", func() bool {
+		return c.metric(t, "kith_cluster_open_commands", "") > open || len(sent) > 0
+	})
 	lag.Unlock()
 	_ = servertest.Receive(t, sent)
 	a.SendText(t, "bob", id, "after")
@@ -101,7 +105,10 @@ func TestClusterFiles_MissedDeletionIsApplied(t *testing.T) {
 	servertest.Eventually(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
 	a.erase(t, "ann")
 	awaitObjects(t, a.Config.FilesDir())
-	time.Sleep(6 * time.Second) // Wait until the request to delete the object times out.
+	servertest.Eventually(t, "the request to delete c's copy times out", func() bool {
+		pending, err := a.Host.PendingEvents(files.DeletionsConsumer, a.Tenants.Named("demo").Number, false)
+		return err == nil && len(pending) == 0
+	})
 	lag.Unlock()
 	awaitObjects(t, c.Config.FilesDir())
 }
@@ -179,12 +186,14 @@ func TestClusterFiles_NodeReportsMissingFile(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t)
-	c.restart(t, "storage.min_free_bytes=1024GiB")
+	c = c.restart(t, "storage.min_free_bytes=1024GiB")
 	hasFiles := func() bool {
 		return slices.ContainsFunc(b.Host.Status().Nodes, func(n health.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
 	}
-	servertest.Eventually(t, "it has looked", hasFiles)
-	time.Sleep(time.Second) // Node c checks its files again for each peer that it connects to.
+	// Node c checks its files again for each peer that connects to it.
+	servertest.Eventually(t, "c hears from all peers, and has looked", func() bool {
+		return health.IsHealthy(c.Host.Status(), 3, 3) && c.Host.Describe().HasFiles && hasFiles()
+	})
 	a.Upload(t, "ann", "letter", "dear bob")
 	servertest.Eventually(t, "it says that it lacks files", func() bool { return !hasFiles() })
 }

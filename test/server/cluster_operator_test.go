@@ -273,10 +273,14 @@ func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 		s.Close(t)
 		s.setContract(t, 0)
 	}
-	a.restart(t)
-	b = b.restart(t)
+	// The leader records new names in the same step in which it checks the versions.
+	startNode(t, a.Dir, "a2")
+	b = startNode(t, b.Dir, "b2")
 	b.awaitReady(t)
-	time.Sleep(time.Second) // Let the leader check the versions several times.
+	servertest.Eventually(t, "the leader has checked both nodes", func() bool {
+		nodes := b.Host.Status().Nodes
+		return nodes[0].Name == "a2" && nodes[1].Name == "b2"
+	})
 	_, err := b.Call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
 	servertest.WantError(t, "a new method", err, "until all nodes of the cluster are upgraded")
 	c = c.restart(t)
