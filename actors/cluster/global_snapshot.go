@@ -63,12 +63,12 @@ type leasedSnapshot struct {
 }
 
 func (c *snapshotRPCs) register(n *Node) {
-	c.begin = AtEachLeader(n, "snapshot_begin", func(_ *host.Host, id uint64) (snapshotPart, error) { return n.group.Load().beginSnapshot(id) })
-	c.confirm = AtNode(n, "snapshot_confirm", func(id uint64) (bool, error) { return withLease(n, id, n.confirmSnapshot) })
-	c.read = AtNode(n, "snapshot_read", func(q snapshotRead) (*clusterpb.ReadResult, error) {
+	c.begin = AtEachLeader(n, beginSnapshotMethod, func(_ *host.Host, id uint64) (snapshotPart, error) { return n.group.Load().beginSnapshot(id) })
+	c.confirm = AtNode(n, confirmSnapshotMethod, func(id uint64) (bool, error) { return withLease(n, id, n.confirmSnapshot) })
+	c.read = AtNode(n, readSnapshotMethod, func(q snapshotRead) (*clusterpb.ReadResult, error) {
 		return withLease(n, q.ID, func(s *leasedSnapshot) (*clusterpb.ReadResult, error) { return replica.ReadPage(s.rows, q.Page), nil })
 	})
-	c.release = AtNode(n, "snapshot_release", func(id uint64) (struct{}, error) {
+	c.release = AtNode(n, releaseSnapshotMethod, func(id uint64) (struct{}, error) {
 		return withLease(n, id, func(s *leasedSnapshot) (struct{}, error) {
 			s.end()
 			return struct{}{}, nil

@@ -127,7 +127,7 @@ func (n *Node) openMember(c *nodedir.Identity, cfg host.Config) error {
 	if err != nil {
 		return err
 	}
-	cfg.Contract = func() uint32 { return g.machine.Membership.Load().Contract }
+	cfg.Contract = g.contract
 	if err = n.DB.RaiseContract(cfg.Contract()); err == nil {
 		err = g.numberTenants(cfg.RetentionHashes())
 	}
@@ -170,6 +170,7 @@ func (n *Node) startGroup(c *nodedir.Identity, found func(addr string) error) (g
 	g.listener = transport.NewListener(listener, g.roleOf)
 	g.server = transport.NewServer(g.transport, g.Scope, g.admitCall)
 	clusterpb.RegisterClusterServer(g.server, service{group: g})
+	n.handlers.Register(g.server)
 	g.local = &replica.Local{Reader: n.Reader, Router: &g.router, Machine: &g.machine, ReadIndex: n.readIndex}
 	g.presence = &gossip.Receiver{Scope: g.Scope, Shards: g.ownShards, Changed: g.applyPresence}
 	g.sets = g.newSetRouter()
@@ -194,6 +195,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	}
 	g.transport.Cluster = g.identity.Cluster
 	g.transport.ID = g.identity.ID
+	g.transport.Contract = g.contract
 	g.transport.Addr = cmp.Or(g.Settings.Advertise, g.identity.Listen)
 	if err = errors.Join(g.Folders.WriteIdentity(g.identity), os.RemoveAll(g.Folders.Path("copies"))); err == nil && found != nil {
 		err = found(g.transport.Addr)
@@ -274,6 +276,9 @@ func (g *group) publishMembership(r *membership.State, index uint64) {
 func (g *group) setID() uint16 { return g.machine.Membership.Load().Shards.First }
 
 func (g *group) ownShards() entity.ShardRange { return g.machine.Membership.Load().Shards }
+
+// contract returns the contract that this node's replica set has reached.
+func (g *group) contract() uint32 { return g.machine.Membership.Load().Contract }
 
 func (g *group) begin() {
 	g.lastContact.Store(int64(time.Since(g.started)))

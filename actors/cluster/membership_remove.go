@@ -98,7 +98,7 @@ func (t *term) drainFiles(name string) (*membership.State, error) {
 }
 
 func (g *group) requestFileSync(p *peer) error {
-	ctx, cancel := context.WithTimeout(p.ctx, transport.RpcTimeout)
+	ctx, cancel := context.WithTimeout(p.ctx, transport.RPCTimeout)
 	defer cancel()
 	_, err := g.transport.To(p.address()).SyncFiles(ctx, &clusterpb.Empty{})
 	return err

@@ -71,8 +71,8 @@ type Node struct {
 	Log      *slog.Logger
 	Registry *entity.Registry
 
-	clock      host.Clock                // the local machine's clock
-	procedures sync.Map                  // from name to procedure
+	clock      host.Clock // the local machine's clock
+	handlers   transport.Handlers
 	files      atomic.Pointer[Files]     // nil until Files.Serve
 	standalone atomic.Pointer[host.Host] // nil once commands go through Raft
 	host       atomic.Pointer[host.Host] // nil on a follower

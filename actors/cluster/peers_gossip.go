@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 
 	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/gossip"
@@ -45,13 +44,14 @@ func (s service) Gossip(stream clusterpb.Cluster_GossipServer) error {
 
 func (g *group) handleGossip(p *peer, m *clusterpb.Message) error {
 	g.presence.Handle(&p.Reporter, m)
-	switch m := m.Kind.(type) {
-	case *clusterpb.Message_Heartbeat:
-		var heartbeat gossip.Heartbeat
-		if err := json.Unmarshal(m.Heartbeat, &heartbeat); err != nil {
-			return err
+	if gossip.IsHeartbeat(m) {
+		heartbeat, err := gossip.DecodeHeartbeat(m)
+		if err == nil {
+			g.handleHeartbeat(p, heartbeat)
 		}
-		g.handleHeartbeat(p, heartbeat)
+		return err
+	}
+	switch m := m.Kind.(type) {
 	case *clusterpb.Message_PresenceComplete:
 		if g.member.Status().Leader == p.id {
 			g.signalsLost()

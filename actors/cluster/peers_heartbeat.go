@@ -75,6 +75,7 @@ func (g *group) updateHeartbeat() {
 		ID: g.identity.ID, Name: g.Settings.NodeName(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Term: s.Term, Applied: s.Applied.Index,
 		DiskLow: g.DB.Low(), Machine: g.clock.Now().UTC(), Sum: g.comparison.own(), Shards: g.machine.Membership.Load().Shards,
 	}
+	p.SetContract = g.contract()
 	if g.begun.Load() {
 		indexed, has := g.Indexed()
 		p.Indexed = indexed

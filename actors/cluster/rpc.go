@@ -2,14 +2,13 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"time"
 
-	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/sets"
 	"kith.example/actors/cluster/transport"
@@ -18,10 +17,9 @@ import (
 )
 
 // AtLeader registers an RPC and returns a function that any node can call to run do on the leader.
-// Requests and responses are encoded as JSON, so that other packages can add a rare call without a schema. The name
-// must be unique.
-func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(Req) (Resp, error) {
-	return atLeader(n, name, func(q Req) (a Resp, err error) {
+// Each method can be registered only once.
+func AtLeader[Req, Resp any](n *Node, method transport.Method[Req, Resp], do func(*host.Host, Req) (Resp, error)) func(Req) (Resp, error) {
+	return atLeader(n, method, func(q Req) (a Resp, err error) {
 		if h := n.Leading(); h != nil {
 			return do(h, q)
 		}
@@ -30,8 +28,8 @@ func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Res
 }
 
 // inTerm is like AtLeader, but passes the leader's term to do. It is used for cluster management.
-func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, error)) func(Req) (Resp, error) {
-	return atLeader(n, name, func(q Req) (a Resp, err error) {
+func inTerm[Req, Resp any](n *Node, method transport.Method[Req, Resp], do func(*term, Req) (Resp, error)) func(Req) (Resp, error) {
+	return atLeader(n, method, func(q Req) (a Resp, err error) {
 		g := n.group.Load()
 		if g == nil {
 			return a, errNotACluster
@@ -45,8 +43,8 @@ func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, erro
 
 // atLeader returns a function that runs do locally, and forwards the request to the leader if do returns
 // transport.ErrNoLeader. It retries for gossip.DownTimeout to allow for an election.
-func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(Req) (Resp, error) {
-	register(n, name, do)
+func atLeader[Req, Resp any](n *Node, method transport.Method[Req, Resp], do func(Req) (Resp, error)) func(Req) (Resp, error) {
+	method.Handle(&n.handlers, do)
 	return func(q Req) (Resp, error) {
 		for end := time.Now().Add(gossip.DownTimeout); ; {
 			a, err := do(q)
@@ -55,7 +53,7 @@ func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) f
 				return a, err
 			}
 			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.Alive() {
-				if err = g.invoke(g.Ctx, leader, name, q, &a); !errors.Is(err, transport.ErrNoLeader) {
+				if a, err = method.Call(g.Ctx, g.transport, leader.address(), q); !errors.Is(err, transport.ErrNoLeader) {
 					return a, err
 				}
 			}
@@ -66,43 +64,14 @@ func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) f
 	}
 }
 
-// A procedure is a registered function with a JSON request and response.
-type procedure func(request []byte) (response []byte, err error)
-
-// register makes do available to the other nodes. The name must be unique.
-func register[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) {
-	n.procedures.Store(name, procedure(func(request []byte) ([]byte, error) {
-		var q Req
-		if json.Unmarshal(request, &q) != nil {
-			return nil, transport.ErrInvalidPeerRequest
-		}
-		a, err := do(q)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(a)
-	}))
-}
-
-// Invoke implements clusterpb.ClusterServer.
-func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
-	do, ok := s.procedures.Load(req.Procedure)
-	if !ok {
-		return nil, transport.ErrClusterNotUpgraded.With(req.Procedure)
-	}
-	response, err := do.(procedure)(req.Json)
-	return &clusterpb.InvokeResponse{Json: response}, err
-}
-
-// invoke runs a procedure on a peer, and decodes the result into response. It gives up after transport.RpcTimeout.
-func (g *group) invoke(ctx context.Context, p *peer, name string, request, response any) error {
-	return g.transport.Invoke(ctx, p.address(), name, request, response)
-}
-
 // AtNode registers an RPC and returns a function that runs do on the named node, which may be this one. The
 // function fails if that node does not answer before ctx is done.
-func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(ctx context.Context, node string, q Req) (Resp, error) {
-	register(n, name, do)
+func AtNode[Req, Resp any](
+	n *Node,
+	method transport.Method[Req, Resp],
+	do func(Req) (Resp, error),
+) func(ctx context.Context, node string, q Req) (Resp, error) {
+	method.Handle(&n.handlers, do)
 	return func(ctx context.Context, node string, q Req) (a Resp, err error) {
 		if node == n.Settings.NodeName() {
 			return do(q)
@@ -113,13 +82,11 @@ func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) fun
 		}
 		if m := g.machine.Membership.Load().ByName(node); m != nil {
 			if p := g.peer(m.ID); p != nil && p.Silence() < gossip.DownTimeout {
-				err = g.invoke(ctx, p, name, q, &a)
-				return a, err
+				return method.Call(ctx, g.transport, p.address(), q)
 			}
 		}
 		if to, ok := g.sets.AddressOfNode(node); ok {
-			err = g.transport.Invoke(ctx, to, name, q, &a)
-			return a, err
+			return method.Call(ctx, g.transport, to, q)
 		}
 		return a, errors.New("the node is down or has left the cluster")
 	}
@@ -127,20 +94,23 @@ func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) fun
 
 // Broadcast registers an RPC and returns a function that runs do on all other nodes. The function returns as
 // soon as a quorum of every replica set has succeeded. This node counts toward its quorum, so the caller must
-// apply the change locally first.
-func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) error {
-	register(n, name, func(q Req) (struct{}, error) { return struct{}{}, do(q) })
+// apply the change locally first. A node passes a call of inSet on to its peers as toNode.
+func Broadcast[Req any](n *Node, toNode, inSet transport.Method[Req, struct{}], do func(Req) error) func(Req) error {
+	toNode.Handle(&n.handlers, func(q Req) (struct{}, error) { return struct{}{}, do(q) })
 	toPeers := func(q Req) (none struct{}, _ error) {
 		g := n.group.Load()
-		return none, g.onQuorum(func(p *peer) error { return g.invoke(p.ctx, p, name, q, &struct{}{}) })
+		return none, g.onQuorum(func(p *peer) error {
+			_, err := toNode.Call(p.ctx, g.transport, p.address(), q)
+			return err
+		})
 	}
-	register(n, name+"_in_set", func(q Req) (none struct{}, _ error) {
+	inSet.Handle(&n.handlers, func(q Req) (none struct{}, _ error) {
 		if err := do(q); err != nil {
 			return none, err
 		}
 		return toPeers(q)
 	})
-	toSet := inAnySet(n, name+"_in_set", toPeers)
+	toSet := inAnySet(n, inSet, toPeers)
 	return func(q Req) (err error) {
 		if n.Clustered() {
 			_, err = sets.Each(n.Sets(), func(set uint16) (struct{}, error) { return toSet(set, q) })
@@ -214,28 +184,28 @@ type pendingEventsRequest struct {
 
 func (a *leaderRPCs) register(n *Node) {
 	a.tenants.register(n)
-	a.invite = inTerm(n, "invite", (*term).invite)
-	a.claim = inTerm(n, "claim_invitation", (*term).claimInvitation)
-	a.admit = inTerm(n, "admit", (*term).admit)
-	a.admitSet = inTermOfSet(n, "admit_set", (*term).admitSet)
-	a.finishRollback = inTermOfSet(n, "finish_rollback", (*term).finishRollback)
-	a.online = inAnySet(n, "online", n.onlineInSet)
-	register(n, "online", n.onlineInSet)
-	register(n, membership.DescribeSetRPC, n.describeSet)
-	a.remove = inTermOfSet(n, "remove", (*term).remove)
-	a.lead = inTermOfSet(n, "lead", (*term).transferLeadershipTo)
-	a.compare = inTermOfSet(n, "compare", (*term).compareAll)
-	a.comparison = inAnySet(n, "comparison", n.finishedComparison)
-	register(n, "comparison", n.finishedComparison)
-	register(n, "set_status", n.reportSetStatus)
-	a.addGatewayKey = inTermOfSet(n, "add_gateway_key", (*term).addGatewayKey)
-	a.revokeGatewayKey = inTermOfSet(n, "revoke_gateway_key", (*term).revokeGatewayKey)
-	a.split = inTermOfSet(n, "split", (*term).split)
-	a.splitDone = inTermOfSet(n, "split_done", (*term).splitDone)
-	a.replay = AtEachLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
-	a.clock = AtEachLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
-	a.budgetUsage = AtEachLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
-	a.pendingEvents = AtEachLeader(n, "pending events", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
+	a.invite = inTerm(n, inviteMethod, (*term).invite)
+	a.claim = inTerm(n, claimInvitationMethod, (*term).claimInvitation)
+	a.admit = inTerm(n, admitMethod, (*term).admit)
+	a.admitSet = inTermOfSet(n, admitSetMethod, (*term).admitSet)
+	a.finishRollback = inTermOfSet(n, finishRollbackMethod, (*term).finishRollback)
+	a.online = inAnySet(n, onlineMethod, n.onlineInSet)
+	onlineMethod.Handle(&n.handlers, n.onlineInSet)
+	nodedir.DescribeSetMethod.Handle(&n.handlers, n.describeSet)
+	a.remove = inTermOfSet(n, removeMethod, (*term).remove)
+	a.lead = inTermOfSet(n, leadMethod, (*term).transferLeadershipTo)
+	a.compare = inTermOfSet(n, compareMethod, (*term).compareAll)
+	a.comparison = inAnySet(n, getComparisonMethod, n.finishedComparison)
+	getComparisonMethod.Handle(&n.handlers, n.finishedComparison)
+	reportStatusMethod.Handle(&n.handlers, n.reportSetStatus)
+	a.addGatewayKey = inTermOfSet(n, addGatewayKeyMethod, (*term).addGatewayKey)
+	a.revokeGatewayKey = inTermOfSet(n, revokeGatewayKeyMethod, (*term).revokeGatewayKey)
+	a.split = inTermOfSet(n, splitMethod, (*term).split)
+	a.splitDone = inTermOfSet(n, splitDoneMethod, (*term).splitDone)
+	a.replay = AtEachLeader(n, replayDeadLettersMethod, func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
+	a.clock = AtEachLeader(n, acceptClockMethod, func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
+	a.budgetUsage = AtEachLeader(n, getBudgetsMethod, func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
+	a.pendingEvents = AtEachLeader(n, pendingEventsMethod, func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
 		return h.PendingEvents(q.Consumer, q.Tenant, q.Hurry), nil
 	})
 }

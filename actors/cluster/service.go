@@ -87,3 +87,8 @@ func (s service) Tunnel(stream clusterpb.Cluster_TunnelServer) error {
 	}
 	return transport.ServeTunnel(s.Scope, stream, s.ServeHTTP)
 }
+
+// Invoke implements clusterpb.ClusterServer.
+func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
+	return s.handlers.Invoke(s.contract(), req)
+}

@@ -5,15 +5,16 @@ import (
 	"errors"
 
 	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
 )
 
 // ScanShards registers an RPC and returns a function that runs scan over all shards, without moving their
 // rows. With one replica set, scan runs once, on a local snapshot. With several, it runs once per shard on that
-// shard's leader, and sees only that shard and the list of tenants. Each run must finish within transport.RpcTimeout.
-func ScanShards[Result any](n *Node, name string, scan func(entity.Reader) (Result, error)) func() ([]Result, error) {
-	atOwner := AtOwner(n, name, func(_ *host.Host, shard uint16) (none Result, err error) {
+// shard's leader, and sees only that shard and the list of tenants. Each run must finish within transport.RPCTimeout.
+func ScanShards[Result any](n *Node, method transport.Method[uint16, Result], scan func(entity.Reader) (Result, error)) func() ([]Result, error) {
+	atOwner := AtOwner(n, method, func(_ *host.Host, shard uint16) (none Result, err error) {
 		if err := n.CatchUp(); err != nil {
 			return none, err
 		}

@@ -97,8 +97,8 @@ func (g *group) otherSetStatus(record membership.Set, all []membership.Set) heal
 func (g *group) askSetStatus(s *health.SetStatus) {
 	ctx, cancel := context.WithTimeout(g.Ctx, setStatusTimeout)
 	defer cancel()
-	var reported health.SetStatus
-	if g.invokeSet(ctx, s.ID, "set_status", struct{}{}, &reported) == nil && reported.Shards == s.Shards {
+	reported, err := callSet(ctx, g, s.ID, reportStatusMethod, struct{}{})
+	if err == nil && reported.Shards == s.Shards {
 		*s = reported
 	} else {
 		s.Spare = 0

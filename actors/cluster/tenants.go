@@ -26,14 +26,12 @@ type tenantRPCs struct {
 	sync   func(set uint16, _ struct{}) (struct{}, error)
 }
 
-const numberTenantsRPC, changedTenantsRPC = "tenants", "changed_tenants"
-
 func (a *tenantRPCs) register(n *Node) {
-	a.number = inAnySet(n, numberTenantsRPC, atLeader(n, numberTenantsRPC, func(lives map[string]uint64) (map[string]entity.Tenant, error) {
+	a.number = inAnySet(n, numberTenantsMethod, atLeader(n, numberTenantsMethod, func(lives map[string]uint64) (map[string]entity.Tenant, error) {
 		return n.group.Load().addTenants(lives)
 	}))
-	a.sync = inTermOfSet(n, "sync_tenants", func(t *term, none struct{}) (struct{}, error) { return none, t.syncTenants() })
-	register(n, changedTenantsRPC, n.changedTenants)
+	a.sync = inTermOfSet(n, syncTenantsMethod, func(t *term, none struct{}) (struct{}, error) { return none, t.syncTenants() })
+	changedTenantsMethod.Handle(&n.handlers, n.changedTenants)
 }
 
 // ConfiguredTenants returns the numbers of all tenants that were ever configured on any node, by name.
@@ -112,7 +110,7 @@ func (g *group) fetchTenantNumbers(lives map[string]uint64) (writes []entity.Wri
 	if !slices.ContainsFunc(addrs, func(addr string) bool {
 		ctx, cancel := context.WithTimeout(transport.WithSet(g.Ctx, 0), gossip.DownTimeout)
 		defer cancel()
-		err = g.transport.Invoke(ctx, transport.Address{Addr: addr}, numberTenantsRPC, lives, &numbers)
+		numbers, err = numberTenantsMethod.Call(ctx, g.transport, transport.Address{Addr: addr}, lives)
 		return err == nil
 	}) {
 		return nil, errors.Join(errors.New("replica set 0 has not assigned the numbers"), err)
@@ -160,9 +158,8 @@ func (t *term) syncTenants() error {
 	defer t.tenantsMu.Unlock()
 	ctx, cancel := context.WithTimeout(t.ctx, gossip.DownTimeout)
 	defer cancel()
-	var encoded []byte
 	var changed pb.ListTenantsResponse
-	err := t.invokeSet(ctx, entity.TenantRegistry.Shard(), changedTenantsRPC, h.TenantState().Version, &encoded)
+	encoded, err := callSet(ctx, t.group, entity.TenantRegistry.Shard(), changedTenantsMethod, h.TenantState().Version)
 	if err == nil {
 		err = proto.Unmarshal(encoded, &changed)
 	}

@@ -56,7 +56,7 @@ type Operator struct {
 // New returns an Operator, and registers its RPC. Call it before the host opens.
 func New(deps Deps) *Operator {
 	o := &Operator{Deps: deps}
-	o.tail = cluster.AtEachLeader(o.Host, "tail", o.tailAtLeader)
+	o.tail = cluster.AtEachLeader(o.Host, tailMethod, o.tailAtLeader)
 	return o
 }
 

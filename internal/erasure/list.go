@@ -83,7 +83,7 @@ func NewList(deps Deps) *List {
 		purger:   deps.Purger,
 		log:      deps.Log,
 	}
-	l.toOthers = cluster.Broadcast(deps.Host, "erased", l.addFromPeer)
+	l.toOthers = cluster.Broadcast(deps.Host, addMethod, addToSetMethod, l.addFromPeer)
 	return l
 }
 

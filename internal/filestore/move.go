@@ -76,7 +76,7 @@ func (s *Store) openFileMove(store objects.Store) {
 	m.store, _ = store.(*objects.Moving)
 	m.remains.Store(m.store != nil)
 	m.start = make(chan struct{}, 1)
-	m.atNode = cluster.AtNode(s.Host, "move_files", func(q FileMoveRequest) (FileMoveProgress, error) {
+	m.atNode = cluster.AtNode(s.Host, moveMethod, func(q FileMoveRequest) (FileMoveProgress, error) {
 		return m.update(func(p *FileMoveProgress) {
 			if q.Start && !p.Running && m.remains.Load() {
 				*p = FileMoveProgress{Running: true}

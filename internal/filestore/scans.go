@@ -21,8 +21,8 @@ type fileScans struct {
 type fileCount struct{ Files, Bytes uint64 }
 
 func (s *Store) registerFileScans() {
-	s.fileScans.uploads = cluster.ScanShards(s.Host, "unfinished_uploads", s.scanUploads)
-	s.fileScans.plaintext = cluster.ScanShards(s.Host, "plaintext_files", s.scanPlaintext)
+	s.fileScans.uploads = cluster.ScanShards(s.Host, unfinishedUploadsMethod, s.scanUploads)
+	s.fileScans.plaintext = cluster.ScanShards(s.Host, plaintextFilesMethod, s.scanPlaintext)
 }
 
 func (s *Store) unfinishedUploads(keep func(name string)) error {

@@ -45,7 +45,7 @@ type pushSets struct {
 }
 
 func (n *Node) newPushSets() pushSets {
-	return pushSets{n.Host, cluster.AtOwner(n.Host, "push", func(_ *host.Host, all []push.DueDevices) (struct{}, error) {
+	return pushSets{n.Host, cluster.AtOwner(n.Host, push.ForwardMethod, func(_ *host.Host, all []push.DueDevices) (struct{}, error) {
 		n.push.Dispatch(all...)
 		return struct{}{}, nil
 	})}

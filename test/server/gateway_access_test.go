@@ -37,7 +37,7 @@ import (
 )
 
 // dialAsGateway connects to a node with the key in a gateway's invitation, as an attacker who stole it would.
-func (s *testServer) dialAsGateway(t *testing.T, invitation string) clusterpb.ClusterClient {
+func (s *testServer) dialAsGateway(t *testing.T, invitation string) *grpc.ClientConn {
 	decoded, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(invitation, "kith-gateway-"))
 	must(t, err)
 	key := ed25519.NewKeyFromSeed(decoded[32:64])
@@ -48,7 +48,7 @@ func (s *testServer) dialAsGateway(t *testing.T, invitation string) clusterpb.Cl
 	})))
 	must(t, err)
 	t.Cleanup(func() { conn.Close() })
-	return clusterpb.NewClusterClient(conn)
+	return conn
 }
 
 // firstReply returns the error of a stream's first response.
@@ -62,7 +62,8 @@ func firstReply[S grpc.ClientStream](stream S, err error) error {
 func TestGateway_KeyCannotActAsNode(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
-	thief := a.dialAsGateway(t, a.inviteGateways(t).Join)
+	conn := a.dialAsGateway(t, a.inviteGateways(t).Join)
+	thief := clusterpb.NewClusterClient(conn)
 	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "kith-router", "7"), servertest.Timeout)
 	defer cancel()
 	second := func(_ any, err error) error { return err }
@@ -77,6 +78,7 @@ func TestGateway_KeyCannotActAsNode(t *testing.T) {
 		"DeleteObject": second(thief.DeleteObject(ctx, &clusterpb.DeleteObjectRequest{})),
 		"Join":         second(thief.Join(ctx, &clusterpb.JoinRequest{Id: 7, Name: "thief", Address: "127.0.0.1:1"})),
 		"Invoke":       second(thief.Invoke(ctx, &clusterpb.InvokeRequest{Procedure: "replay", Json: []byte("{}")})),
+		"Remove":       second(clusterpb.NewControlClient(conn).Remove(ctx, &clusterpb.NodeName{Name: "a"})),
 	} {
 		servertest.WantError(t, method, err, "this key cannot make this request")
 	}
@@ -135,7 +137,7 @@ func TestGateway_ChecksTokensWithoutTheirSecret(t *testing.T) {
 
 // secretsSentToGateways subscribes with an invitation's key, and returns the material of all HS256 keys.
 func (s *testServer) secretsSentToGateways(t *testing.T, invitation string) (secrets [][]byte) {
-	feed, err := s.dialAsGateway(t, invitation).Feed(metadata.AppendToOutgoingContext(t.Context(), "kith-router", "7"))
+	feed, err := clusterpb.NewClusterClient(s.dialAsGateway(t, invitation)).Feed(metadata.AppendToOutgoingContext(t.Context(), "kith-router", "7"))
 	must(t, err)
 	must(t, feed.Send(&clusterpb.Batch{Messages: []*clusterpb.Message{{Kind: &clusterpb.Message_Subscribe{Subscribe: &clusterpb.Subscribe{Id: 1}}}}}))
 	for secrets == nil {
@@ -190,7 +192,7 @@ func TestGateway_RevokedInvitationDisconnectsIt(t *testing.T) {
 	revoke := cli.ClusterRevokeCmd{ClusterFlags: a.clusterFlags(), ID: old.ID}
 	must(t, revoke.Execute(io.Discard))
 	servertest.Eventually(t, "the revoked gateway is not ready", func() bool { return revoked.Cluster.Ready() != nil })
-	servertest.WantError(t, "feed", firstReply(a.dialAsGateway(t, old.Join).Feed(t.Context())), "may have been revoked")
+	servertest.WantError(t, "feed", firstReply(clusterpb.NewClusterClient(a.dialAsGateway(t, old.Join)).Feed(t.Context())), "may have been revoked")
 	kept.connect(t, "ann", "phone")
 	servertest.WantError(t, "revoking twice", revoke.Execute(io.Discard), "there is no gateway invitation")
 }

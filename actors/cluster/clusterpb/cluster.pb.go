@@ -1257,6 +1257,7 @@ type Message struct {
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Message_Heartbeat
+	//	*Message_JsonHeartbeat
 	//	*Message_Presence
 	//	*Message_PresenceComplete
 	//	*Message_Signals
@@ -1310,10 +1311,19 @@ func (x *Message) GetKind() isMessage_Kind {
 	return nil
 }
 
-func (x *Message) GetHeartbeat() []byte {
+func (x *Message) GetHeartbeat() *Heartbeat {
 	if x != nil {
 		if x, ok := x.Kind.(*Message_Heartbeat); ok {
 			return x.Heartbeat
+		}
+	}
+	return nil
+}
+
+func (x *Message) GetJsonHeartbeat() []byte {
+	if x != nil {
+		if x, ok := x.Kind.(*Message_JsonHeartbeat); ok {
+			return x.JsonHeartbeat
 		}
 	}
 	return nil
@@ -1424,7 +1434,11 @@ type isMessage_Kind interface {
 
 type Message_Heartbeat struct {
 	// Sent by nodes and gateways. A stream starts with the sender's whole presence.
-	Heartbeat []byte `protobuf:"bytes,1,opt,name=heartbeat,proto3,oneof"` // A cluster.Heartbeat as JSON.
+	Heartbeat *Heartbeat `protobuf:"bytes,13,opt,name=heartbeat,proto3,oneof"`
+}
+
+type Message_JsonHeartbeat struct {
+	JsonHeartbeat []byte `protobuf:"bytes,1,opt,name=json_heartbeat,json=jsonHeartbeat,proto3,oneof"` // Replaces `heartbeat` until the cluster reaches contract 2.
 }
 
 type Message_Presence struct {
@@ -1476,6 +1490,8 @@ type Message_ReadResult struct {
 
 func (*Message_Heartbeat) isMessage_Kind() {}
 
+func (*Message_JsonHeartbeat) isMessage_Kind() {}
+
 func (*Message_Presence) isMessage_Kind() {}
 
 func (*Message_PresenceComplete) isMessage_Kind() {}
@@ -1498,6 +1514,657 @@ func (*Message_SignalsLost) isMessage_Kind() {}
 
 func (*Message_ReadResult) isMessage_Kind() {}
 
+// Heartbeat is a gossip.Heartbeat. Times are in Unix nanoseconds, and zero means unset.
+type Heartbeat struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Version       string                 `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
+	Contract      uint32                 `protobuf:"varint,4,opt,name=contract,proto3" json:"contract,omitempty"`                          // The newest that the sender supports.
+	SetContract   uint32                 `protobuf:"varint,5,opt,name=set_contract,json=setContract,proto3" json:"set_contract,omitempty"` // The one that the replica set has reached.
+	Leader        uint64                 `protobuf:"varint,6,opt,name=leader,proto3" json:"leader,omitempty"`
+	Term          uint64                 `protobuf:"varint,7,opt,name=term,proto3" json:"term,omitempty"`
+	Applied       uint64                 `protobuf:"varint,8,opt,name=applied,proto3" json:"applied,omitempty"`
+	Indexed       uint64                 `protobuf:"varint,9,opt,name=indexed,proto3" json:"indexed,omitempty"`
+	Ready         bool                   `protobuf:"varint,10,opt,name=ready,proto3" json:"ready,omitempty"`
+	DiskLow       bool                   `protobuf:"varint,11,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`
+	Unfit         bool                   `protobuf:"varint,12,opt,name=unfit,proto3" json:"unfit,omitempty"`
+	Time          int64                  `protobuf:"varint,13,opt,name=time,proto3" json:"time,omitempty"`
+	MachineTime   int64                  `protobuf:"varint,14,opt,name=machine_time,json=machineTime,proto3" json:"machine_time,omitempty"`
+	ChecksumIndex uint64                 `protobuf:"varint,15,opt,name=checksum_index,json=checksumIndex,proto3" json:"checksum_index,omitempty"`
+	Checksum      uint64                 `protobuf:"fixed64,16,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	Seen          uint64                 `protobuf:"varint,17,opt,name=seen,proto3" json:"seen,omitempty"`
+	Shards        *ShardRange            `protobuf:"bytes,18,opt,name=shards,proto3" json:"shards,omitempty"`
+	Sets          []*ReplicaSet          `protobuf:"bytes,19,rep,name=sets,proto3" json:"sets,omitempty"`
+	GatewayKeys   []*GatewayKey          `protobuf:"bytes,20,rep,name=gateway_keys,json=gatewayKeys,proto3" json:"gateway_keys,omitempty"`
+	Members       []*Member              `protobuf:"bytes,21,rep,name=members,proto3" json:"members,omitempty"`
+	Feed          string                 `protobuf:"bytes,22,opt,name=feed,proto3" json:"feed,omitempty"`
+	Seeds         []string               `protobuf:"bytes,23,rep,name=seeds,proto3" json:"seeds,omitempty"`
+	Tenants       *TenantState           `protobuf:"bytes,24,opt,name=tenants,proto3" json:"tenants,omitempty"`
+	Info          *NodeInfo              `protobuf:"bytes,25,opt,name=info,proto3" json:"info,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Heartbeat) Reset() {
+	*x = Heartbeat{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Heartbeat) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Heartbeat) ProtoMessage() {}
+
+func (x *Heartbeat) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
+func (*Heartbeat) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Heartbeat) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Heartbeat) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *Heartbeat) GetContract() uint32 {
+	if x != nil {
+		return x.Contract
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetSetContract() uint32 {
+	if x != nil {
+		return x.SetContract
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetLeader() uint64 {
+	if x != nil {
+		return x.Leader
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetApplied() uint64 {
+	if x != nil {
+		return x.Applied
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetIndexed() uint64 {
+	if x != nil {
+		return x.Indexed
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetReady() bool {
+	if x != nil {
+		return x.Ready
+	}
+	return false
+}
+
+func (x *Heartbeat) GetDiskLow() bool {
+	if x != nil {
+		return x.DiskLow
+	}
+	return false
+}
+
+func (x *Heartbeat) GetUnfit() bool {
+	if x != nil {
+		return x.Unfit
+	}
+	return false
+}
+
+func (x *Heartbeat) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetMachineTime() int64 {
+	if x != nil {
+		return x.MachineTime
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetChecksumIndex() uint64 {
+	if x != nil {
+		return x.ChecksumIndex
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetChecksum() uint64 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetSeen() uint64 {
+	if x != nil {
+		return x.Seen
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetShards() *ShardRange {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetSets() []*ReplicaSet {
+	if x != nil {
+		return x.Sets
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetGatewayKeys() []*GatewayKey {
+	if x != nil {
+		return x.GatewayKeys
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetMembers() []*Member {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetFeed() string {
+	if x != nil {
+		return x.Feed
+	}
+	return ""
+}
+
+func (x *Heartbeat) GetSeeds() []string {
+	if x != nil {
+		return x.Seeds
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetTenants() *TenantState {
+	if x != nil {
+		return x.Tenants
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetInfo() *NodeInfo {
+	if x != nil {
+		return x.Info
+	}
+	return nil
+}
+
+// Member is a membership.Member.
+type Member struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Address       string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
+	Voter         bool                   `protobuf:"varint,4,opt,name=voter,proto3" json:"voter,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Member) Reset() {
+	*x = Member{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Member) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Member) ProtoMessage() {}
+
+func (x *Member) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Member.ProtoReflect.Descriptor instead.
+func (*Member) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Member) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Member) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Member) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Member) GetVoter() bool {
+	if x != nil {
+		return x.Voter
+	}
+	return false
+}
+
+// ReplicaSet is a membership.Set.
+type ReplicaSet struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shards        *ShardRange            `protobuf:"bytes,1,opt,name=shards,proto3" json:"shards,omitempty"`
+	Members       []*Member              `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplicaSet) Reset() {
+	*x = ReplicaSet{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplicaSet) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplicaSet) ProtoMessage() {}
+
+func (x *ReplicaSet) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplicaSet.ProtoReflect.Descriptor instead.
+func (*ReplicaSet) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ReplicaSet) GetShards() *ShardRange {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *ReplicaSet) GetMembers() []*Member {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// GatewayKey is a membership.GatewayKey.
+type GatewayKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pin           []byte                 `protobuf:"bytes,1,opt,name=pin,proto3" json:"pin,omitempty"`
+	Created       int64                  `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"` // In Unix nanoseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GatewayKey) Reset() {
+	*x = GatewayKey{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GatewayKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GatewayKey) ProtoMessage() {}
+
+func (x *GatewayKey) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GatewayKey.ProtoReflect.Descriptor instead.
+func (*GatewayKey) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *GatewayKey) GetPin() []byte {
+	if x != nil {
+		return x.Pin
+	}
+	return nil
+}
+
+func (x *GatewayKey) GetCreated() int64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+// TenantState is a host.TenantState.
+type TenantState struct {
+	state         protoimpl.MessageState          `protogen:"open.v1"`
+	Version       uint64                          `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Deleted       uint64                          `protobuf:"varint,2,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	Started       map[string]*TenantState_Tenants `protobuf:"bytes,3,rep,name=started,proto3" json:"started,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // By consumer.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantState) Reset() {
+	*x = TenantState{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantState) ProtoMessage() {}
+
+func (x *TenantState) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantState.ProtoReflect.Descriptor instead.
+func (*TenantState) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *TenantState) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *TenantState) GetDeleted() uint64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
+}
+
+func (x *TenantState) GetStarted() map[string]*TenantState_Tenants {
+	if x != nil {
+		return x.Started
+	}
+	return nil
+}
+
+// NodeInfo is a gossip.NodeInfo.
+type NodeInfo struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Settings          string                 `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	HasFiles          bool                   `protobuf:"varint,2,opt,name=has_files,json=hasFiles,proto3" json:"has_files,omitempty"`
+	FilesAt           uint64                 `protobuf:"varint,3,opt,name=files_at,json=filesAt,proto3" json:"files_at,omitempty"`
+	Connections       int64                  `protobuf:"varint,4,opt,name=connections,proto3" json:"connections,omitempty"`
+	Capacity          int64                  `protobuf:"varint,5,opt,name=capacity,proto3" json:"capacity,omitempty"`
+	FreeBytes         uint64                 `protobuf:"varint,6,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	Backup            int64                  `protobuf:"varint,7,opt,name=backup,proto3" json:"backup,omitempty"` // In Unix nanoseconds.
+	Load              *Load                  `protobuf:"bytes,8,opt,name=load,proto3" json:"load,omitempty"`
+	Files             string                 `protobuf:"bytes,9,opt,name=files,proto3" json:"files,omitempty"`
+	LacksRelayAddress bool                   `protobuf:"varint,10,opt,name=lacks_relay_address,json=lacksRelayAddress,proto3" json:"lacks_relay_address,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *NodeInfo) Reset() {
+	*x = NodeInfo{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeInfo) ProtoMessage() {}
+
+func (x *NodeInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
+func (*NodeInfo) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NodeInfo) GetSettings() string {
+	if x != nil {
+		return x.Settings
+	}
+	return ""
+}
+
+func (x *NodeInfo) GetHasFiles() bool {
+	if x != nil {
+		return x.HasFiles
+	}
+	return false
+}
+
+func (x *NodeInfo) GetFilesAt() uint64 {
+	if x != nil {
+		return x.FilesAt
+	}
+	return 0
+}
+
+func (x *NodeInfo) GetConnections() int64 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *NodeInfo) GetCapacity() int64 {
+	if x != nil {
+		return x.Capacity
+	}
+	return 0
+}
+
+func (x *NodeInfo) GetFreeBytes() uint64 {
+	if x != nil {
+		return x.FreeBytes
+	}
+	return 0
+}
+
+func (x *NodeInfo) GetBackup() int64 {
+	if x != nil {
+		return x.Backup
+	}
+	return 0
+}
+
+func (x *NodeInfo) GetLoad() *Load {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+func (x *NodeInfo) GetFiles() string {
+	if x != nil {
+		return x.Files
+	}
+	return ""
+}
+
+func (x *NodeInfo) GetLacksRelayAddress() bool {
+	if x != nil {
+		return x.LacksRelayAddress
+	}
+	return false
+}
+
+// Load is a gossip.Load.
+type Load struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	CommandsPerSecond float64                `protobuf:"fixed64,1,opt,name=commands_per_second,json=commandsPerSecond,proto3" json:"commands_per_second,omitempty"`
+	CpuPercent        float64                `protobuf:"fixed64,2,opt,name=cpu_percent,json=cpuPercent,proto3" json:"cpu_percent,omitempty"`
+	StoreBytes        uint64                 `protobuf:"varint,3,opt,name=store_bytes,json=storeBytes,proto3" json:"store_bytes,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *Load) Reset() {
+	*x = Load{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Load) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Load) ProtoMessage() {}
+
+func (x *Load) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Load.ProtoReflect.Descriptor instead.
+func (*Load) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Load) GetCommandsPerSecond() float64 {
+	if x != nil {
+		return x.CommandsPerSecond
+	}
+	return 0
+}
+
+func (x *Load) GetCpuPercent() float64 {
+	if x != nil {
+		return x.CpuPercent
+	}
+	return 0
+}
+
+func (x *Load) GetStoreBytes() uint64 {
+	if x != nil {
+		return x.StoreBytes
+	}
+	return 0
+}
+
 // Presence reports that a user connected, entered a room, or left either.
 type Presence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1511,7 +2178,7 @@ type Presence struct {
 
 func (x *Presence) Reset() {
 	*x = Presence{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1523,7 +2190,7 @@ func (x *Presence) String() string {
 func (*Presence) ProtoMessage() {}
 
 func (x *Presence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1536,7 +2203,7 @@ func (x *Presence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Presence.ProtoReflect.Descriptor instead.
 func (*Presence) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{22}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Presence) GetTenant() uint32 {
@@ -1577,7 +2244,7 @@ type Signals struct {
 
 func (x *Signals) Reset() {
 	*x = Signals{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +2256,7 @@ func (x *Signals) String() string {
 func (*Signals) ProtoMessage() {}
 
 func (x *Signals) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +2269,7 @@ func (x *Signals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signals.ProtoReflect.Descriptor instead.
 func (*Signals) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{23}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Signals) GetEvents() [][]byte {
@@ -1631,7 +2298,7 @@ type Subscribe struct {
 
 func (x *Subscribe) Reset() {
 	*x = Subscribe{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +2310,7 @@ func (x *Subscribe) String() string {
 func (*Subscribe) ProtoMessage() {}
 
 func (x *Subscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +2323,7 @@ func (x *Subscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribe.ProtoReflect.Descriptor instead.
 func (*Subscribe) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{24}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Subscribe) GetId() uint64 {
@@ -1691,7 +2358,7 @@ type Tenants struct {
 
 func (x *Tenants) Reset() {
 	*x = Tenants{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1703,7 +2370,7 @@ func (x *Tenants) String() string {
 func (*Tenants) ProtoMessage() {}
 
 func (x *Tenants) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +2383,7 @@ func (x *Tenants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenants.ProtoReflect.Descriptor instead.
 func (*Tenants) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{25}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Tenants) GetChanged() [][]byte {
@@ -1748,7 +2415,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +2427,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +2440,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{26}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Commit) GetIndex() uint64 {
@@ -1826,7 +2493,7 @@ type Read struct {
 
 func (x *Read) Reset() {
 	*x = Read{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +2505,7 @@ func (x *Read) String() string {
 func (*Read) ProtoMessage() {}
 
 func (x *Read) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +2518,7 @@ func (x *Read) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Read.ProtoReflect.Descriptor instead.
 func (*Read) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{27}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Read) GetId() uint64 {
@@ -2010,7 +2677,7 @@ type Viewer struct {
 
 func (x *Viewer) Reset() {
 	*x = Viewer{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2689,7 @@ func (x *Viewer) String() string {
 func (*Viewer) ProtoMessage() {}
 
 func (x *Viewer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2702,7 @@ func (x *Viewer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Viewer.ProtoReflect.Descriptor instead.
 func (*Viewer) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{28}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Viewer) GetTenant() uint32 {
@@ -2068,7 +2735,7 @@ type ReadPositions struct {
 
 func (x *ReadPositions) Reset() {
 	*x = ReadPositions{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[29]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2747,7 @@ func (x *ReadPositions) String() string {
 func (*ReadPositions) ProtoMessage() {}
 
 func (x *ReadPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[29]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2760,7 @@ func (x *ReadPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPositions.ProtoReflect.Descriptor instead.
 func (*ReadPositions) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{29}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReadPositions) GetLogs() []*pb.PeerRef {
@@ -2116,7 +2783,7 @@ type ReadInitialPositions struct {
 
 func (x *ReadInitialPositions) Reset() {
 	*x = ReadInitialPositions{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[30]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2795,7 @@ func (x *ReadInitialPositions) String() string {
 func (*ReadInitialPositions) ProtoMessage() {}
 
 func (x *ReadInitialPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[30]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2808,7 @@ func (x *ReadInitialPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadInitialPositions.ProtoReflect.Descriptor instead.
 func (*ReadInitialPositions) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{30}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReadInitialPositions) GetLogs() []*pb.PeerRef {
@@ -2190,7 +2857,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[31]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2869,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[31]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2882,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{31}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Subscription) GetLog() *pb.PeerRef {
@@ -2244,7 +2911,7 @@ type ReadAsks struct {
 
 func (x *ReadAsks) Reset() {
 	*x = ReadAsks{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2256,7 +2923,7 @@ func (x *ReadAsks) String() string {
 func (*ReadAsks) ProtoMessage() {}
 
 func (x *ReadAsks) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2936,7 @@ func (x *ReadAsks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAsks.ProtoReflect.Descriptor instead.
 func (*ReadAsks) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReadAsks) GetShards() *ShardRange {
@@ -2307,7 +2974,7 @@ type ReadRows struct {
 
 func (x *ReadRows) Reset() {
 	*x = ReadRows{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2319,7 +2986,7 @@ func (x *ReadRows) String() string {
 func (*ReadRows) ProtoMessage() {}
 
 func (x *ReadRows) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2332,7 +2999,7 @@ func (x *ReadRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRows.ProtoReflect.Descriptor instead.
 func (*ReadRows) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadRows) GetShards() *ShardRange {
@@ -2381,7 +3048,7 @@ type ReadEvents struct {
 
 func (x *ReadEvents) Reset() {
 	*x = ReadEvents{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2393,7 +3060,7 @@ func (x *ReadEvents) String() string {
 func (*ReadEvents) ProtoMessage() {}
 
 func (x *ReadEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2406,7 +3073,7 @@ func (x *ReadEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadEvents.ProtoReflect.Descriptor instead.
 func (*ReadEvents) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReadEvents) GetLog() *pb.PeerRef {
@@ -2450,7 +3117,7 @@ type ReadResult struct {
 
 func (x *ReadResult) Reset() {
 	*x = ReadResult{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +3129,7 @@ func (x *ReadResult) String() string {
 func (*ReadResult) ProtoMessage() {}
 
 func (x *ReadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +3142,7 @@ func (x *ReadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResult.ProtoReflect.Descriptor instead.
 func (*ReadResult) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadResult) GetId() uint64 {
@@ -2583,7 +3250,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2595,7 +3262,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,7 +3275,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Position) GetLog() *pb.PeerRef {
@@ -2705,7 +3372,7 @@ type RoomAccess struct {
 
 func (x *RoomAccess) Reset() {
 	*x = RoomAccess{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +3384,7 @@ func (x *RoomAccess) String() string {
 func (*RoomAccess) ProtoMessage() {}
 
 func (x *RoomAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +3397,7 @@ func (x *RoomAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAccess.ProtoReflect.Descriptor instead.
 func (*RoomAccess) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RoomAccess) GetCapacity() uint32 {
@@ -2743,6 +3410,50 @@ func (x *RoomAccess) GetCapacity() uint32 {
 func (x *RoomAccess) GetBlocked() []uint64 {
 	if x != nil {
 		return x.Blocked
+	}
+	return nil
+}
+
+type TenantState_Tenants struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Numbers       []uint32               `protobuf:"varint,1,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantState_Tenants) Reset() {
+	*x = TenantState_Tenants{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantState_Tenants) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantState_Tenants) ProtoMessage() {}
+
+func (x *TenantState_Tenants) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantState_Tenants.ProtoReflect.Descriptor instead.
+func (*TenantState_Tenants) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{26, 0}
+}
+
+func (x *TenantState_Tenants) GetNumbers() []uint32 {
+	if x != nil {
+		return x.Numbers
 	}
 	return nil
 }
@@ -2837,9 +3548,10 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05fault\x18\x03 \x01(\tR\x05fault\x12%\n" +
 	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\":\n" +
 	"\x05Batch\x121\n" +
-	"\bmessages\x18\x01 \x03(\v2\x15.kith.cluster.MessageR\bmessages\"\xf6\x04\n" +
-	"\aMessage\x12\x1e\n" +
-	"\theartbeat\x18\x01 \x01(\fH\x00R\theartbeat\x124\n" +
+	"\bmessages\x18\x01 \x03(\v2\x15.kith.cluster.MessageR\bmessages\"\xb8\x05\n" +
+	"\aMessage\x127\n" +
+	"\theartbeat\x18\r \x01(\v2\x17.kith.cluster.HeartbeatH\x00R\theartbeat\x12'\n" +
+	"\x0ejson_heartbeat\x18\x01 \x01(\fH\x00R\rjsonHeartbeat\x124\n" +
 	"\bpresence\x18\x02 \x01(\v2\x16.kith.cluster.PresenceH\x00R\bpresence\x12B\n" +
 	"\x11presence_complete\x18\x03 \x01(\v2\x13.kith.cluster.EmptyH\x00R\x10presenceComplete\x121\n" +
 	"\asignals\x18\x04 \x01(\v2\x15.kith.cluster.SignalsH\x00R\asignals\x127\n" +
@@ -2855,7 +3567,75 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\fsignals_lost\x18\v \x01(\v2\x13.kith.cluster.EmptyH\x00R\vsignalsLost\x12;\n" +
 	"\vread_result\x18\f \x01(\v2\x18.kith.cluster.ReadResultH\x00R\n" +
 	"readResultB\x06\n" +
-	"\x04kind\"^\n" +
+	"\x04kind\"\x95\x06\n" +
+	"\tHeartbeat\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\tR\aversion\x12\x1a\n" +
+	"\bcontract\x18\x04 \x01(\rR\bcontract\x12!\n" +
+	"\fset_contract\x18\x05 \x01(\rR\vsetContract\x12\x16\n" +
+	"\x06leader\x18\x06 \x01(\x04R\x06leader\x12\x12\n" +
+	"\x04term\x18\a \x01(\x04R\x04term\x12\x18\n" +
+	"\aapplied\x18\b \x01(\x04R\aapplied\x12\x18\n" +
+	"\aindexed\x18\t \x01(\x04R\aindexed\x12\x14\n" +
+	"\x05ready\x18\n" +
+	" \x01(\bR\x05ready\x12\x19\n" +
+	"\bdisk_low\x18\v \x01(\bR\adiskLow\x12\x14\n" +
+	"\x05unfit\x18\f \x01(\bR\x05unfit\x12\x12\n" +
+	"\x04time\x18\r \x01(\x03R\x04time\x12!\n" +
+	"\fmachine_time\x18\x0e \x01(\x03R\vmachineTime\x12%\n" +
+	"\x0echecksum_index\x18\x0f \x01(\x04R\rchecksumIndex\x12\x1a\n" +
+	"\bchecksum\x18\x10 \x01(\x06R\bchecksum\x12\x12\n" +
+	"\x04seen\x18\x11 \x01(\x04R\x04seen\x120\n" +
+	"\x06shards\x18\x12 \x01(\v2\x18.kith.cluster.ShardRangeR\x06shards\x12,\n" +
+	"\x04sets\x18\x13 \x03(\v2\x18.kith.cluster.ReplicaSetR\x04sets\x12;\n" +
+	"\fgateway_keys\x18\x14 \x03(\v2\x18.kith.cluster.GatewayKeyR\vgatewayKeys\x12.\n" +
+	"\amembers\x18\x15 \x03(\v2\x14.kith.cluster.MemberR\amembers\x12\x12\n" +
+	"\x04feed\x18\x16 \x01(\tR\x04feed\x12\x14\n" +
+	"\x05seeds\x18\x17 \x03(\tR\x05seeds\x123\n" +
+	"\atenants\x18\x18 \x01(\v2\x19.kith.cluster.TenantStateR\atenants\x12*\n" +
+	"\x04info\x18\x19 \x01(\v2\x16.kith.cluster.NodeInfoR\x04info\"\\\n" +
+	"\x06Member\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x14\n" +
+	"\x05voter\x18\x04 \x01(\bR\x05voter\"n\n" +
+	"\n" +
+	"ReplicaSet\x120\n" +
+	"\x06shards\x18\x01 \x01(\v2\x18.kith.cluster.ShardRangeR\x06shards\x12.\n" +
+	"\amembers\x18\x02 \x03(\v2\x14.kith.cluster.MemberR\amembers\"8\n" +
+	"\n" +
+	"GatewayKey\x12\x10\n" +
+	"\x03pin\x18\x01 \x01(\fR\x03pin\x12\x18\n" +
+	"\acreated\x18\x02 \x01(\x03R\acreated\"\x87\x02\n" +
+	"\vTenantState\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x18\n" +
+	"\adeleted\x18\x02 \x01(\x04R\adeleted\x12@\n" +
+	"\astarted\x18\x03 \x03(\v2&.kith.cluster.TenantState.StartedEntryR\astarted\x1a#\n" +
+	"\aTenants\x12\x18\n" +
+	"\anumbers\x18\x01 \x03(\rR\anumbers\x1a]\n" +
+	"\fStartedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x127\n" +
+	"\x05value\x18\x02 \x01(\v2!.kith.cluster.TenantState.TenantsR\x05value:\x028\x01\"\xc1\x02\n" +
+	"\bNodeInfo\x12\x1a\n" +
+	"\bsettings\x18\x01 \x01(\tR\bsettings\x12\x1b\n" +
+	"\thas_files\x18\x02 \x01(\bR\bhasFiles\x12\x19\n" +
+	"\bfiles_at\x18\x03 \x01(\x04R\afilesAt\x12 \n" +
+	"\vconnections\x18\x04 \x01(\x03R\vconnections\x12\x1a\n" +
+	"\bcapacity\x18\x05 \x01(\x03R\bcapacity\x12\x1d\n" +
+	"\n" +
+	"free_bytes\x18\x06 \x01(\x04R\tfreeBytes\x12\x16\n" +
+	"\x06backup\x18\a \x01(\x03R\x06backup\x12&\n" +
+	"\x04load\x18\b \x01(\v2\x12.kith.cluster.LoadR\x04load\x12\x14\n" +
+	"\x05files\x18\t \x01(\tR\x05files\x12.\n" +
+	"\x13lacks_relay_address\x18\n" +
+	" \x01(\bR\x11lacksRelayAddress\"x\n" +
+	"\x04Load\x12.\n" +
+	"\x13commands_per_second\x18\x01 \x01(\x01R\x11commandsPerSecond\x12\x1f\n" +
+	"\vcpu_percent\x18\x02 \x01(\x01R\n" +
+	"cpuPercent\x12\x1f\n" +
+	"\vstore_bytes\x18\x03 \x01(\x04R\n" +
+	"storeBytes\"^\n" +
 	"\bPresence\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
@@ -2981,7 +3761,7 @@ func file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP() []byte {
 	return file_actors_cluster_clusterpb_cluster_proto_rawDescData
 }
 
-var file_actors_cluster_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_actors_cluster_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_actors_cluster_clusterpb_cluster_proto_goTypes = []any{
 	(*Empty)(nil),                // 0: kith.cluster.Empty
 	(*Chunk)(nil),                // 1: kith.cluster.Chunk
@@ -3005,101 +3785,122 @@ var file_actors_cluster_clusterpb_cluster_proto_goTypes = []any{
 	(*TellResult)(nil),           // 19: kith.cluster.TellResult
 	(*Batch)(nil),                // 20: kith.cluster.Batch
 	(*Message)(nil),              // 21: kith.cluster.Message
-	(*Presence)(nil),             // 22: kith.cluster.Presence
-	(*Signals)(nil),              // 23: kith.cluster.Signals
-	(*Subscribe)(nil),            // 24: kith.cluster.Subscribe
-	(*Tenants)(nil),              // 25: kith.cluster.Tenants
-	(*Commit)(nil),               // 26: kith.cluster.Commit
-	(*Read)(nil),                 // 27: kith.cluster.Read
-	(*Viewer)(nil),               // 28: kith.cluster.Viewer
-	(*ReadPositions)(nil),        // 29: kith.cluster.ReadPositions
-	(*ReadInitialPositions)(nil), // 30: kith.cluster.ReadInitialPositions
-	(*Subscription)(nil),         // 31: kith.cluster.Subscription
-	(*ReadAsks)(nil),             // 32: kith.cluster.ReadAsks
-	(*ReadRows)(nil),             // 33: kith.cluster.ReadRows
-	(*ReadEvents)(nil),           // 34: kith.cluster.ReadEvents
-	(*ReadResult)(nil),           // 35: kith.cluster.ReadResult
-	(*Position)(nil),             // 36: kith.cluster.Position
-	(*RoomAccess)(nil),           // 37: kith.cluster.RoomAccess
-	nil,                          // 38: kith.cluster.JoinResponse.FilesEntry
-	(*pb.PeerRef)(nil),           // 39: kith.v1.PeerRef
-	(*pb.PeerOutcome)(nil),       // 40: kith.v1.PeerOutcome
-	(*pb.ErrorInfo)(nil),         // 41: kith.v1.ErrorInfo
+	(*Heartbeat)(nil),            // 22: kith.cluster.Heartbeat
+	(*Member)(nil),               // 23: kith.cluster.Member
+	(*ReplicaSet)(nil),           // 24: kith.cluster.ReplicaSet
+	(*GatewayKey)(nil),           // 25: kith.cluster.GatewayKey
+	(*TenantState)(nil),          // 26: kith.cluster.TenantState
+	(*NodeInfo)(nil),             // 27: kith.cluster.NodeInfo
+	(*Load)(nil),                 // 28: kith.cluster.Load
+	(*Presence)(nil),             // 29: kith.cluster.Presence
+	(*Signals)(nil),              // 30: kith.cluster.Signals
+	(*Subscribe)(nil),            // 31: kith.cluster.Subscribe
+	(*Tenants)(nil),              // 32: kith.cluster.Tenants
+	(*Commit)(nil),               // 33: kith.cluster.Commit
+	(*Read)(nil),                 // 34: kith.cluster.Read
+	(*Viewer)(nil),               // 35: kith.cluster.Viewer
+	(*ReadPositions)(nil),        // 36: kith.cluster.ReadPositions
+	(*ReadInitialPositions)(nil), // 37: kith.cluster.ReadInitialPositions
+	(*Subscription)(nil),         // 38: kith.cluster.Subscription
+	(*ReadAsks)(nil),             // 39: kith.cluster.ReadAsks
+	(*ReadRows)(nil),             // 40: kith.cluster.ReadRows
+	(*ReadEvents)(nil),           // 41: kith.cluster.ReadEvents
+	(*ReadResult)(nil),           // 42: kith.cluster.ReadResult
+	(*Position)(nil),             // 43: kith.cluster.Position
+	(*RoomAccess)(nil),           // 44: kith.cluster.RoomAccess
+	nil,                          // 45: kith.cluster.JoinResponse.FilesEntry
+	(*TenantState_Tenants)(nil),  // 46: kith.cluster.TenantState.Tenants
+	nil,                          // 47: kith.cluster.TenantState.StartedEntry
+	(*pb.PeerRef)(nil),           // 48: kith.v1.PeerRef
+	(*pb.PeerOutcome)(nil),       // 49: kith.v1.PeerOutcome
+	(*pb.ErrorInfo)(nil),         // 50: kith.v1.ErrorInfo
 }
 var file_actors_cluster_clusterpb_cluster_proto_depIdxs = []int32{
-	38, // 0: kith.cluster.JoinResponse.files:type_name -> kith.cluster.JoinResponse.FilesEntry
+	45, // 0: kith.cluster.JoinResponse.files:type_name -> kith.cluster.JoinResponse.FilesEntry
 	14, // 1: kith.cluster.CommandBatch.commands:type_name -> kith.cluster.Command
 	3,  // 2: kith.cluster.TellBatch.sender:type_name -> kith.cluster.ShardRange
 	17, // 3: kith.cluster.TellBatch.tells:type_name -> kith.cluster.Tell
-	39, // 4: kith.cluster.Tell.from:type_name -> kith.v1.PeerRef
-	39, // 5: kith.cluster.Tell.to:type_name -> kith.v1.PeerRef
+	48, // 4: kith.cluster.Tell.from:type_name -> kith.v1.PeerRef
+	48, // 5: kith.cluster.Tell.to:type_name -> kith.v1.PeerRef
 	19, // 6: kith.cluster.TellResults.results:type_name -> kith.cluster.TellResult
 	21, // 7: kith.cluster.Batch.messages:type_name -> kith.cluster.Message
-	22, // 8: kith.cluster.Message.presence:type_name -> kith.cluster.Presence
-	0,  // 9: kith.cluster.Message.presence_complete:type_name -> kith.cluster.Empty
-	23, // 10: kith.cluster.Message.signals:type_name -> kith.cluster.Signals
-	24, // 11: kith.cluster.Message.subscribe:type_name -> kith.cluster.Subscribe
-	0,  // 12: kith.cluster.Message.unsubscribe:type_name -> kith.cluster.Empty
-	27, // 13: kith.cluster.Message.read:type_name -> kith.cluster.Read
-	25, // 14: kith.cluster.Message.tenants:type_name -> kith.cluster.Tenants
-	26, // 15: kith.cluster.Message.commit:type_name -> kith.cluster.Commit
-	0,  // 16: kith.cluster.Message.signals_lost:type_name -> kith.cluster.Empty
-	35, // 17: kith.cluster.Message.read_result:type_name -> kith.cluster.ReadResult
-	40, // 18: kith.cluster.Commit.outcomes:type_name -> kith.v1.PeerOutcome
-	28, // 19: kith.cluster.Read.viewer:type_name -> kith.cluster.Viewer
-	29, // 20: kith.cluster.Read.positions:type_name -> kith.cluster.ReadPositions
-	30, // 21: kith.cluster.Read.initial_positions:type_name -> kith.cluster.ReadInitialPositions
-	34, // 22: kith.cluster.Read.events:type_name -> kith.cluster.ReadEvents
-	32, // 23: kith.cluster.Read.asks:type_name -> kith.cluster.ReadAsks
-	33, // 24: kith.cluster.Read.rows:type_name -> kith.cluster.ReadRows
-	39, // 25: kith.cluster.ReadPositions.logs:type_name -> kith.v1.PeerRef
-	39, // 26: kith.cluster.ReadInitialPositions.logs:type_name -> kith.v1.PeerRef
-	31, // 27: kith.cluster.ReadInitialPositions.subscriptions:type_name -> kith.cluster.Subscription
-	39, // 28: kith.cluster.Subscription.log:type_name -> kith.v1.PeerRef
-	3,  // 29: kith.cluster.ReadAsks.shards:type_name -> kith.cluster.ShardRange
-	3,  // 30: kith.cluster.ReadRows.shards:type_name -> kith.cluster.ShardRange
-	39, // 31: kith.cluster.ReadEvents.log:type_name -> kith.v1.PeerRef
-	41, // 32: kith.cluster.ReadResult.error:type_name -> kith.v1.ErrorInfo
-	40, // 33: kith.cluster.ReadResult.query:type_name -> kith.v1.PeerOutcome
-	36, // 34: kith.cluster.ReadResult.positions:type_name -> kith.cluster.Position
-	31, // 35: kith.cluster.ReadResult.elsewhere:type_name -> kith.cluster.Subscription
-	39, // 36: kith.cluster.ReadResult.target:type_name -> kith.v1.PeerRef
-	39, // 37: kith.cluster.Position.log:type_name -> kith.v1.PeerRef
-	41, // 38: kith.cluster.Position.error:type_name -> kith.v1.ErrorInfo
-	37, // 39: kith.cluster.Position.room_access:type_name -> kith.cluster.RoomAccess
-	4,  // 40: kith.cluster.Cluster.Join:input_type -> kith.cluster.JoinRequest
-	0,  // 41: kith.cluster.Cluster.Probe:input_type -> kith.cluster.Empty
-	7,  // 42: kith.cluster.Cluster.Invoke:input_type -> kith.cluster.InvokeRequest
-	2,  // 43: kith.cluster.Cluster.Raft:input_type -> kith.cluster.RaftMessage
-	9,  // 44: kith.cluster.Cluster.Snapshot:input_type -> kith.cluster.SnapshotRequest
-	20, // 45: kith.cluster.Cluster.Gossip:input_type -> kith.cluster.Batch
-	13, // 46: kith.cluster.Cluster.Commands:input_type -> kith.cluster.CommandBatch
-	16, // 47: kith.cluster.Cluster.Tells:input_type -> kith.cluster.TellBatch
-	20, // 48: kith.cluster.Cluster.Feed:input_type -> kith.cluster.Batch
-	1,  // 49: kith.cluster.Cluster.Tunnel:input_type -> kith.cluster.Chunk
-	10, // 50: kith.cluster.Cluster.PutObject:input_type -> kith.cluster.PutObjectRequest
-	11, // 51: kith.cluster.Cluster.GetObject:input_type -> kith.cluster.GetObjectRequest
-	12, // 52: kith.cluster.Cluster.DeleteObject:input_type -> kith.cluster.DeleteObjectRequest
-	0,  // 53: kith.cluster.Cluster.SyncFiles:input_type -> kith.cluster.Empty
-	5,  // 54: kith.cluster.Cluster.Join:output_type -> kith.cluster.JoinResponse
-	6,  // 55: kith.cluster.Cluster.Probe:output_type -> kith.cluster.ProbeResponse
-	8,  // 56: kith.cluster.Cluster.Invoke:output_type -> kith.cluster.InvokeResponse
-	0,  // 57: kith.cluster.Cluster.Raft:output_type -> kith.cluster.Empty
-	1,  // 58: kith.cluster.Cluster.Snapshot:output_type -> kith.cluster.Chunk
-	0,  // 59: kith.cluster.Cluster.Gossip:output_type -> kith.cluster.Empty
-	15, // 60: kith.cluster.Cluster.Commands:output_type -> kith.cluster.CommandsAccepted
-	18, // 61: kith.cluster.Cluster.Tells:output_type -> kith.cluster.TellResults
-	20, // 62: kith.cluster.Cluster.Feed:output_type -> kith.cluster.Batch
-	1,  // 63: kith.cluster.Cluster.Tunnel:output_type -> kith.cluster.Chunk
-	0,  // 64: kith.cluster.Cluster.PutObject:output_type -> kith.cluster.Empty
-	1,  // 65: kith.cluster.Cluster.GetObject:output_type -> kith.cluster.Chunk
-	0,  // 66: kith.cluster.Cluster.DeleteObject:output_type -> kith.cluster.Empty
-	0,  // 67: kith.cluster.Cluster.SyncFiles:output_type -> kith.cluster.Empty
-	54, // [54:68] is the sub-list for method output_type
-	40, // [40:54] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	22, // 8: kith.cluster.Message.heartbeat:type_name -> kith.cluster.Heartbeat
+	29, // 9: kith.cluster.Message.presence:type_name -> kith.cluster.Presence
+	0,  // 10: kith.cluster.Message.presence_complete:type_name -> kith.cluster.Empty
+	30, // 11: kith.cluster.Message.signals:type_name -> kith.cluster.Signals
+	31, // 12: kith.cluster.Message.subscribe:type_name -> kith.cluster.Subscribe
+	0,  // 13: kith.cluster.Message.unsubscribe:type_name -> kith.cluster.Empty
+	34, // 14: kith.cluster.Message.read:type_name -> kith.cluster.Read
+	32, // 15: kith.cluster.Message.tenants:type_name -> kith.cluster.Tenants
+	33, // 16: kith.cluster.Message.commit:type_name -> kith.cluster.Commit
+	0,  // 17: kith.cluster.Message.signals_lost:type_name -> kith.cluster.Empty
+	42, // 18: kith.cluster.Message.read_result:type_name -> kith.cluster.ReadResult
+	3,  // 19: kith.cluster.Heartbeat.shards:type_name -> kith.cluster.ShardRange
+	24, // 20: kith.cluster.Heartbeat.sets:type_name -> kith.cluster.ReplicaSet
+	25, // 21: kith.cluster.Heartbeat.gateway_keys:type_name -> kith.cluster.GatewayKey
+	23, // 22: kith.cluster.Heartbeat.members:type_name -> kith.cluster.Member
+	26, // 23: kith.cluster.Heartbeat.tenants:type_name -> kith.cluster.TenantState
+	27, // 24: kith.cluster.Heartbeat.info:type_name -> kith.cluster.NodeInfo
+	3,  // 25: kith.cluster.ReplicaSet.shards:type_name -> kith.cluster.ShardRange
+	23, // 26: kith.cluster.ReplicaSet.members:type_name -> kith.cluster.Member
+	47, // 27: kith.cluster.TenantState.started:type_name -> kith.cluster.TenantState.StartedEntry
+	28, // 28: kith.cluster.NodeInfo.load:type_name -> kith.cluster.Load
+	49, // 29: kith.cluster.Commit.outcomes:type_name -> kith.v1.PeerOutcome
+	35, // 30: kith.cluster.Read.viewer:type_name -> kith.cluster.Viewer
+	36, // 31: kith.cluster.Read.positions:type_name -> kith.cluster.ReadPositions
+	37, // 32: kith.cluster.Read.initial_positions:type_name -> kith.cluster.ReadInitialPositions
+	41, // 33: kith.cluster.Read.events:type_name -> kith.cluster.ReadEvents
+	39, // 34: kith.cluster.Read.asks:type_name -> kith.cluster.ReadAsks
+	40, // 35: kith.cluster.Read.rows:type_name -> kith.cluster.ReadRows
+	48, // 36: kith.cluster.ReadPositions.logs:type_name -> kith.v1.PeerRef
+	48, // 37: kith.cluster.ReadInitialPositions.logs:type_name -> kith.v1.PeerRef
+	38, // 38: kith.cluster.ReadInitialPositions.subscriptions:type_name -> kith.cluster.Subscription
+	48, // 39: kith.cluster.Subscription.log:type_name -> kith.v1.PeerRef
+	3,  // 40: kith.cluster.ReadAsks.shards:type_name -> kith.cluster.ShardRange
+	3,  // 41: kith.cluster.ReadRows.shards:type_name -> kith.cluster.ShardRange
+	48, // 42: kith.cluster.ReadEvents.log:type_name -> kith.v1.PeerRef
+	50, // 43: kith.cluster.ReadResult.error:type_name -> kith.v1.ErrorInfo
+	49, // 44: kith.cluster.ReadResult.query:type_name -> kith.v1.PeerOutcome
+	43, // 45: kith.cluster.ReadResult.positions:type_name -> kith.cluster.Position
+	38, // 46: kith.cluster.ReadResult.elsewhere:type_name -> kith.cluster.Subscription
+	48, // 47: kith.cluster.ReadResult.target:type_name -> kith.v1.PeerRef
+	48, // 48: kith.cluster.Position.log:type_name -> kith.v1.PeerRef
+	50, // 49: kith.cluster.Position.error:type_name -> kith.v1.ErrorInfo
+	44, // 50: kith.cluster.Position.room_access:type_name -> kith.cluster.RoomAccess
+	46, // 51: kith.cluster.TenantState.StartedEntry.value:type_name -> kith.cluster.TenantState.Tenants
+	4,  // 52: kith.cluster.Cluster.Join:input_type -> kith.cluster.JoinRequest
+	0,  // 53: kith.cluster.Cluster.Probe:input_type -> kith.cluster.Empty
+	7,  // 54: kith.cluster.Cluster.Invoke:input_type -> kith.cluster.InvokeRequest
+	2,  // 55: kith.cluster.Cluster.Raft:input_type -> kith.cluster.RaftMessage
+	9,  // 56: kith.cluster.Cluster.Snapshot:input_type -> kith.cluster.SnapshotRequest
+	20, // 57: kith.cluster.Cluster.Gossip:input_type -> kith.cluster.Batch
+	13, // 58: kith.cluster.Cluster.Commands:input_type -> kith.cluster.CommandBatch
+	16, // 59: kith.cluster.Cluster.Tells:input_type -> kith.cluster.TellBatch
+	20, // 60: kith.cluster.Cluster.Feed:input_type -> kith.cluster.Batch
+	1,  // 61: kith.cluster.Cluster.Tunnel:input_type -> kith.cluster.Chunk
+	10, // 62: kith.cluster.Cluster.PutObject:input_type -> kith.cluster.PutObjectRequest
+	11, // 63: kith.cluster.Cluster.GetObject:input_type -> kith.cluster.GetObjectRequest
+	12, // 64: kith.cluster.Cluster.DeleteObject:input_type -> kith.cluster.DeleteObjectRequest
+	0,  // 65: kith.cluster.Cluster.SyncFiles:input_type -> kith.cluster.Empty
+	5,  // 66: kith.cluster.Cluster.Join:output_type -> kith.cluster.JoinResponse
+	6,  // 67: kith.cluster.Cluster.Probe:output_type -> kith.cluster.ProbeResponse
+	8,  // 68: kith.cluster.Cluster.Invoke:output_type -> kith.cluster.InvokeResponse
+	0,  // 69: kith.cluster.Cluster.Raft:output_type -> kith.cluster.Empty
+	1,  // 70: kith.cluster.Cluster.Snapshot:output_type -> kith.cluster.Chunk
+	0,  // 71: kith.cluster.Cluster.Gossip:output_type -> kith.cluster.Empty
+	15, // 72: kith.cluster.Cluster.Commands:output_type -> kith.cluster.CommandsAccepted
+	18, // 73: kith.cluster.Cluster.Tells:output_type -> kith.cluster.TellResults
+	20, // 74: kith.cluster.Cluster.Feed:output_type -> kith.cluster.Batch
+	1,  // 75: kith.cluster.Cluster.Tunnel:output_type -> kith.cluster.Chunk
+	0,  // 76: kith.cluster.Cluster.PutObject:output_type -> kith.cluster.Empty
+	1,  // 77: kith.cluster.Cluster.GetObject:output_type -> kith.cluster.Chunk
+	0,  // 78: kith.cluster.Cluster.DeleteObject:output_type -> kith.cluster.Empty
+	0,  // 79: kith.cluster.Cluster.SyncFiles:output_type -> kith.cluster.Empty
+	66, // [66:80] is the sub-list for method output_type
+	52, // [52:66] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_actors_cluster_clusterpb_cluster_proto_init() }
@@ -3109,6 +3910,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 	}
 	file_actors_cluster_clusterpb_cluster_proto_msgTypes[21].OneofWrappers = []any{
 		(*Message_Heartbeat)(nil),
+		(*Message_JsonHeartbeat)(nil),
 		(*Message_Presence)(nil),
 		(*Message_PresenceComplete)(nil),
 		(*Message_Signals)(nil),
@@ -3121,7 +3923,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 		(*Message_SignalsLost)(nil),
 		(*Message_ReadResult)(nil),
 	}
-	file_actors_cluster_clusterpb_cluster_proto_msgTypes[27].OneofWrappers = []any{
+	file_actors_cluster_clusterpb_cluster_proto_msgTypes[34].OneofWrappers = []any{
 		(*Read_Query)(nil),
 		(*Read_Positions)(nil),
 		(*Read_InitialPositions)(nil),
@@ -3137,7 +3939,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_cluster_clusterpb_cluster_proto_rawDesc), len(file_actors_cluster_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

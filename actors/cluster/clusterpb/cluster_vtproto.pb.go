@@ -32,7 +32,7 @@ type ClusterClient interface {
 	Join(ctx context.Context, in *JoinRequest, opts ...grpc.CallOption) (*JoinResponse, error)
 	// Probe returns the node's Raft state.
 	Probe(ctx context.Context, in *Empty, opts ...grpc.CallOption) (*ProbeResponse, error)
-	// Invoke runs a management procedure, such as removing a node.
+	// Invoke replaces the Control service until the cluster reaches contract 2. See transport/contract1.go.
 	Invoke(ctx context.Context, in *InvokeRequest, opts ...grpc.CallOption) (*InvokeResponse, error)
 	// Raft carries messages of go.etcd.io/raft. It connects the nodes of one replica set.
 	Raft(ctx context.Context, opts ...grpc.CallOption) (Cluster_RaftClient, error)
@@ -406,7 +406,7 @@ type ClusterServer interface {
 	Join(context.Context, *JoinRequest) (*JoinResponse, error)
 	// Probe returns the node's Raft state.
 	Probe(context.Context, *Empty) (*ProbeResponse, error)
-	// Invoke runs a management procedure, such as removing a node.
+	// Invoke replaces the Control service until the cluster reaches contract 2. See transport/contract1.go.
 	Invoke(context.Context, *InvokeRequest) (*InvokeResponse, error)
 	// Raft carries messages of go.etcd.io/raft. It connects the nodes of one replica set.
 	Raft(Cluster_RaftServer) error

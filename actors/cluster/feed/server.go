@@ -3,7 +3,6 @@ package feed
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -98,7 +97,7 @@ type feedStream struct {
 // Serve runs one Feed stream until it ends.
 func (s *Server) Serve(stream clusterpb.Cluster_FeedServer) error {
 	if r := s.Machine.Membership.Load(); transport.SetOf(stream.Context()) != r.Shards.First {
-		redirect := &gossip.Heartbeat{Shards: r.Shards, Sets: r.Sets}
+		redirect := &gossip.Heartbeat{Shards: r.Shards, Sets: r.Sets, SetContract: r.Contract}
 		return cmp.Or(stream.Send(&clusterpb.Batch{Messages: []*clusterpb.Message{redirect.Message()}}), error(transport.ErrWrongSet))
 	}
 	gateway, err := s.sendingGateway(stream.Context())
@@ -131,22 +130,21 @@ func (g *Server) gatewayHeartbeat() *clusterpb.Message {
 }
 
 func (f *feedStream) handle(ctx context.Context, m *clusterpb.Message) error {
+	if gossip.IsHeartbeat(m) {
+		return f.handleGatewayHeartbeat(m)
+	}
 	f.Presence.Handle(&f.gateway.Reporter, m)
 	switch m := m.Kind.(type) {
 	case *clusterpb.Message_Presence:
 		if c := clusterpb.PresenceFromProto(m.Presence); c.Left || !gossip.ConcernsSet(c, f.Machine.Membership.Load().Shards) {
 			f.gateway.OtherSets.Apply(c)
 		}
-	case *clusterpb.Message_Heartbeat:
-		return f.handleGatewayHeartbeat(m.Heartbeat)
 	case *clusterpb.Message_Subscribe:
 		f.unsubscribe()
 		return f.subscribe(ctx, m.Subscribe)
 	case *clusterpb.Message_Unsubscribe:
 		f.unsubscribe()
-		if h := f.gateway.LastHeartbeat.Load(); h != nil && h.ListsOnSubscribe {
-			f.gateway.OtherSets.Clear()
-		}
+		f.gateway.OtherSets.Clear() // The gateway lists them again with its next subscription.
 	case *clusterpb.Message_Read:
 		if f.subscription == nil {
 			return transport.ErrInvalidPeerRequest
@@ -156,11 +154,12 @@ func (f *feedStream) handle(ctx context.Context, m *clusterpb.Message) error {
 	return nil
 }
 
-func (f *feedStream) handleGatewayHeartbeat(text []byte) error {
-	h := &gossip.ReceivedHeartbeat{At: time.Now()}
-	if json.Unmarshal(text, &h.Heartbeat) != nil {
+func (f *feedStream) handleGatewayHeartbeat(m *clusterpb.Message) error {
+	heartbeat, err := gossip.DecodeHeartbeat(m)
+	if err != nil {
 		return transport.ErrInvalidPeerRequest
 	}
+	h := &gossip.ReceivedHeartbeat{Heartbeat: heartbeat, At: time.Now()}
 	if h.Contract < f.Machine.Membership.Load().Contract {
 		return transport.ErrNodeVersionTooOld
 	}

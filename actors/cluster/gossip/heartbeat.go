@@ -1,10 +1,8 @@
 package gossip
 
 import (
-	"encoding/json"
 	"time"
 
-	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/membership"
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
@@ -47,19 +45,12 @@ type Heartbeat struct {
 	Feed    string              `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
 	Seeds   []string            `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
 
-	// ListsOnSubscribe means that the sender reports the users of other sets again before each subscription. Older
-	// versions report them to every node instead.
-	ListsOnSubscribe bool `json:"lists_on_subscribe,omitempty"`
+	// SetContract is the contract that the replica set of the stream's node has reached, or 0 if the sender does not know it.
+	SetContract uint32 `json:"-"`
 
 	Tenants host.TenantState `json:"tenants,omitzero"` // only from a leader, and only with several sets
 
 	NodeInfo
-}
-
-// Message encodes the heartbeat for a Gossip or Feed stream.
-func (h *Heartbeat) Message() *clusterpb.Message {
-	text, _ := json.Marshal(h) // Encoding this type cannot fail.
-	return &clusterpb.Message{Kind: &clusterpb.Message_Heartbeat{Heartbeat: text}}
 }
 
 // NodeInfo is the part of a Heartbeat that the server supplies.
@@ -73,7 +64,7 @@ type NodeInfo struct {
 	Backup      time.Time `json:"backup,omitzero"` // time of the last backup
 	Load        Load      `json:"load,omitzero"`
 
-	Files             FileLocation `json:"files,omitempty"`               // empty on an older node
+	Files             FileLocation `json:"files,omitempty"`               // empty on a gateway
 	LacksRelayAddress bool         `json:"lacks_relay_address,omitempty"` // the node needs calls.public_address
 }
 

@@ -9,8 +9,6 @@ import (
 // NodeShard is the key prefix of rows that do not belong to an entity.
 const NodeShard = 0xFFFF
 
-const DescribeSetRPC = "describe_set"
-
 // SetDescription is what a node knows about another replica set.
 type SetDescription struct {
 	Shards    entity.ShardRange

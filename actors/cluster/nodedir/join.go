@@ -196,7 +196,7 @@ func requestJoin(ctx context.Context, l *transport.Client, addrs []string, a *cl
 		var last error
 		for _, addr := range addrs {
 			var given *clusterpb.JoinResponse
-			asking, cancel := context.WithTimeout(ctx, transport.RpcTimeout)
+			asking, cancel := context.WithTimeout(ctx, transport.RPCTimeout)
 			given, last = l.To(transport.Address{Addr: addr}).Join(asking, a)
 			cancel()
 			if last == nil {

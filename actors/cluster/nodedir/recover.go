@@ -90,6 +90,7 @@ func confirmAndApplyLog(ctx context.Context, s membership.Settings, f Folders, d
 	}
 	defer l.Close()
 	l.Cluster, l.ID = c.Cluster, c.ID
+	l.Contract = func() uint32 { return r.Contract }
 	if err := requireNoMajority(ctx, l, r, own); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/transport"
@@ -18,6 +19,26 @@ import (
 // clients reconnect. Positions and sync tokens from the old generation are rejected. The store's incarnation cannot
 // mark the recovery, because it is also the cluster's ID.
 
+// DescribeSetMethod asks a node about the replica set with an ID.
+var DescribeSetMethod = transport.NewMethod(clusterpb.ControlClient.DescribeSet, transport.ShardCodec, setDescriptionCodec)
+
+var setDescriptionCodec = transport.Codec[membership.SetDescription, *clusterpb.SetDescription]{
+	Encode: func(v membership.SetDescription) *clusterpb.SetDescription {
+		return &clusterpb.SetDescription{
+			Shards:    clusterpb.ShardsToProto(v.Shards),
+			Index:     v.Index,
+			Available: v.Available,
+		}
+	},
+	Decode: func(m *clusterpb.SetDescription) membership.SetDescription {
+		return membership.SetDescription{
+			Shards:    clusterpb.ShardsFromProto(m.GetShards()),
+			Index:     m.GetIndex(),
+			Available: m.GetAvailable(),
+		}
+	},
+}
+
 // askOtherSets sets Checked and Missing, given the index of the node's last entry. It fails if the node's set is working
 // without it, or has changed its shards.
 func (p *Recovery) askOtherSets(ctx context.Context, l *transport.Client, r *membership.State, last uint64) error {
@@ -26,9 +47,8 @@ func (p *Recovery) askOtherSets(ctx context.Context, l *transport.Client, r *mem
 	}
 	for _, set := range r.Sets {
 		for i := 0; set.Shards != r.Shards && i < len(set.Members); i++ {
-			var seen membership.SetDescription
 			asking, cancel := context.WithTimeout(ctx, transport.ConnectTimeout)
-			err := l.Invoke(asking, transport.Address{Addr: set.Members[i].Addr}, membership.DescribeSetRPC, r.Shards.First, &seen)
+			seen, err := DescribeSetMethod.Call(asking, l, transport.Address{Addr: set.Members[i].Addr}, r.Shards.First)
 			cancel()
 			switch name := set.Members[i].Name; {
 			case err != nil:

@@ -92,7 +92,7 @@ func joinRestoredCluster(ctx context.Context, s membership.Settings, f Folders, 
 	}
 	known, err := membership.Decode(given.Sets)
 	if err != nil || known == nil {
-		return nil, cmp.Or(err, errors.New("the cluster in cluster.join cannot admit a restored replica set; upgrade it"))
+		return nil, cmp.Or(err, transport.ErrMalformed)
 	}
 	next.Sets = known.Sets
 	return c, nil

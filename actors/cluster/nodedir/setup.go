@@ -13,8 +13,8 @@ import (
 	"kith.example/actors/cluster/transport"
 )
 
-// A new machine needs a configuration before it can join. It requests one with a Join call that has no member ID,
-// which older nodes reject. A node's configuration includes the encryption key, so the first such call claims the
+// A new machine needs a configuration before it can join. It requests one with a Join call that has no member ID.
+// A node's configuration includes the encryption key, so the first such call claims the
 // invitation: only that machine can repeat the call, and only a node with its name can join.
 
 // SetupFile is the only file in the response to that call.
@@ -44,14 +44,12 @@ func RequestSetup(ctx context.Context, s membership.Settings, machine string) (s
 	defer t.Close()
 	var refused, unreachable error
 	for _, addr := range slices.Concat(i.Addrs, s.Join[1:]) {
-		asking, cancel := context.WithTimeout(ctx, transport.RpcTimeout)
+		asking, cancel := context.WithTimeout(ctx, transport.RPCTimeout)
 		given, err := t.To(transport.Address{Addr: addr}).Join(asking, req)
 		cancel()
 		switch {
 		case err == nil:
 			return given.Files[SetupFile], addr, nil
-		case errors.Is(err, transport.ErrNodeCannotJoin):
-			refused = cmp.Or(refused, fmt.Errorf("the node at %s is too old to send its configuration; upgrade it", addr))
 		case transport.IsRemote(err), errors.Is(err, transport.ErrWrongKey), errors.Is(err, transport.ErrStorageFormatMismatch):
 			refused = cmp.Or(refused, err)
 		default:

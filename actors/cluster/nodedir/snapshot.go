@@ -71,7 +71,7 @@ func fetchInto(ctx context.Context, l *transport.Client, c *Identity, addr strin
 	}
 	var streamErr error
 	err = storage.Receive(transport.NewChunkReader(func() (chunk *clusterpb.Chunk, err error) {
-		defer time.AfterFunc(transport.RpcTimeout, cancel).Stop() // Time spent writing to the local disk is not a stall.
+		defer time.AfterFunc(transport.RPCTimeout, cancel).Stop() // Time spent writing to the local disk is not a stall.
 		chunk, streamErr = stream.Recv()
 		return chunk, streamErr
 	}), to, c.Cluster)

@@ -41,6 +41,7 @@ type client struct {
 	feed      clientFeed
 	publisher replica.Publisher
 	seats     gossip.PresenceSet // the room occupants of the whole cluster; only on a gateway
+	contract  uint32             // of the set, from the last heartbeat of any of its nodes
 	skips     bool               // a new feed starts at the end of the log, and then disconnects any sessions
 }
 
@@ -108,9 +109,9 @@ func (c *client) checkNow() {
 
 func (c *client) heartbeat() *gossip.Heartbeat {
 	h := c.OwnHeartbeat()
-	h.ListsOnSubscribe = true
 	c.PublishMu.Lock()
 	defer c.PublishMu.Unlock()
+	h.SetContract = c.contract
 	h.Applied = c.resumeIndex()
 	if c.feed.link != nil {
 		h.Feed = c.feed.link.name()

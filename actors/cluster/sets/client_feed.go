@@ -134,8 +134,8 @@ func (c *client) handleBatch(l *nodeLink, b *clusterpb.Batch) (err error) {
 	defer c.PublishMu.Unlock()
 	for i := 0; i < len(b.Messages) && err == nil; i++ {
 		switch m := b.Messages[i]; {
-		case m.GetHeartbeat() != nil:
-			err = c.handleHeartbeat(l, m.GetHeartbeat())
+		case gossip.IsHeartbeat(m):
+			err = c.handleHeartbeat(l, m)
 		case c.feed.link != l:
 		case c.feed.accepted:
 			err = c.handleFeedMessage(m)

@@ -3,7 +3,6 @@ package sets
 import (
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
@@ -186,9 +185,9 @@ func (c *client) runLink(ctx context.Context, end context.CancelCauseFunc, l *no
 }
 
 // handleHeartbeat records a node's heartbeat. The caller must hold c.PublishMu.
-func (c *client) handleHeartbeat(l *nodeLink, text []byte) error {
-	h := &gossip.Heartbeat{}
-	if err := json.Unmarshal(text, h); err != nil {
+func (c *client) handleHeartbeat(l *nodeLink, m *clusterpb.Message) error {
+	h, err := gossip.DecodeHeartbeat(m)
+	if err != nil {
 		return err
 	}
 	if h.Shards.First != c.set {
@@ -201,7 +200,8 @@ func (c *client) handleHeartbeat(l *nodeLink, text []byte) error {
 	if entity.Generation(h.Applied) < entity.Generation(c.publisher.Index) {
 		return transport.ErrNodeRemoved // It was lost before the set's recovery.
 	}
-	if before := l.heartbeat.Swap(h); before == nil || before.Ready != h.Ready || before.Leader != h.Leader {
+	c.contract = h.SetContract
+	if before := l.heartbeat.Swap(&h); before == nil || before.Ready != h.Ready || before.Leader != h.Leader {
 		c.checkNow()
 	}
 	if c.gateway != nil && c.set == 0 && h.Leader == h.ID && !h.Time.IsZero() {

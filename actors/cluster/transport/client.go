@@ -8,7 +8,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/experimental"
@@ -57,6 +57,9 @@ type Client struct {
 	Addr        string            // this node's advertised address
 	Pin         KeyPin            // of the cluster key
 	own         []tls.Certificate // empty while joining with an invitation
+
+	// Contract returns the contract that this node's replica set has reached. Only Method.Call needs it.
+	Contract func() uint32
 
 	mu    sync.Mutex // guards conns
 	conns map[connKey]*grpc.ClientConn
@@ -250,11 +253,17 @@ func IsRemote(err error) bool {
 	return ok
 }
 
+// errUnknownMethod means that the receiver's version or contract lacks a gRPC method, so nothing has run.
+var errUnknownMethod error = &remoteError{ErrClusterNotUpgraded.With("this operation")}
+
 // fromStatus is the inverse of toStatus. It leaves nil and io.EOF unchanged.
 func fromStatus(err error) error {
 	s, ok := status.FromError(err)
 	if err == nil || !ok {
 		return err
+	}
+	if s.Code() == codes.Unimplemented {
+		return errUnknownMethod
 	}
 	for _, detail := range s.Details() {
 		if info, ok := detail.(*pb.ErrorInfo); ok {
@@ -273,19 +282,5 @@ func fromStatus(err error) error {
 	return errors.New(strings.TrimSuffix(cause, `"`))
 }
 
-// RpcTimeout is the timeout for an RPC to another node.
-const RpcTimeout = 30 * time.Second
-
-func (t *Client) Invoke(ctx context.Context, to Address, name string, request, response any) error {
-	ctx, cancel := context.WithTimeout(ctx, RpcTimeout)
-	defer cancel()
-	text, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
-	reply, err := t.To(to).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(reply.Json, response)
-}
+// RPCTimeout is the timeout for an RPC to another node.
+const RPCTimeout = 30 * time.Second

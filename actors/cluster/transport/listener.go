@@ -64,7 +64,7 @@ func (p *Listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	pc := &peerConn{Conn: conn, listener: p, from: conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()}
-	pc.expiry = time.AfterFunc(RpcTimeout, func() { _ = conn.Close() }) // gRPC then closes pc.
+	pc.expiry = time.AfterFunc(RPCTimeout, func() { _ = conn.Close() }) // gRPC then closes pc.
 	if evicted := p.add(pc); evicted != nil {
 		_ = evicted.Close() // Closing unblocks the reader.
 	}

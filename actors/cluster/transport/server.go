@@ -94,8 +94,8 @@ func (g interceptor) authorize(ctx context.Context, method string) error {
 
 // toStatus converts a handler's error to a gRPC status that fromStatus can decode.
 func toStatus(err error) error {
-	if err == nil {
-		return nil
+	if err == nil || status.Code(err) == codes.Unimplemented {
+		return err
 	}
 	cause, ok := entity.AsError(err)
 	if !ok {

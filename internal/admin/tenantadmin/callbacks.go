@@ -27,10 +27,10 @@ type CallbackRPCs struct {
 }
 
 func (a *Admin) registerCallbackRPCs() {
-	status := cluster.AtEachLeader(a.Host, "callback_status", func(h *host.Host, t entity.Tenant) (map[string]webhooks.CallbackStatus, error) {
+	status := cluster.AtEachLeader(a.Host, callbackStatusMethod, func(h *host.Host, t entity.Tenant) (map[string]webhooks.CallbackStatus, error) {
 		return a.Webhooks.CallbackStatus(h, t)
 	})
-	replay := cluster.AtEachLeader(a.Host, "callback_replay", func(h *host.Host, r webhooks.Replay) (struct{}, error) {
+	replay := cluster.AtEachLeader(a.Host, replayCallbacksMethod, func(h *host.Host, r webhooks.Replay) (struct{}, error) {
 		return struct{}{}, a.Webhooks.ReplayCallbacks(h, r)
 	})
 	a.Callbacks.Status = func(t entity.Tenant) (map[string]webhooks.CallbackStatus, error) {

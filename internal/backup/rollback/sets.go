@@ -32,10 +32,10 @@ type rollbackRPCs struct {
 }
 
 func (r *Reapplier) registerRollbackRPCs() {
-	r.rpcs.erasures = cluster.AtEachLeader(r.Host, "erasures", func(*host.Host, struct{}) ([]datadir.Erasure, error) {
+	r.rpcs.erasures = cluster.AtEachLeader(r.Host, listErasuresMethod, func(*host.Host, struct{}) ([]datadir.Erasure, error) {
 		return r.Erasures.Read()
 	})
-	r.rpcs.settled = cluster.AtEachLeader(r.Host, "settled", func(h *host.Host, _ struct{}) (bool, error) { return h.Settled(), nil })
+	r.rpcs.settled = cluster.AtEachLeader(r.Host, settledMethod, func(h *host.Host, _ struct{}) (bool, error) { return h.Settled(), nil })
 }
 
 // PrepareRestoredSet calls nodedir.PrepareRestoredSet on the first start after kith restore --replica-set.

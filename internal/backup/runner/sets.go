@@ -54,10 +54,10 @@ type setBackupRPCs struct {
 func (r *Runner) Attach(node *cluster.Node) {
 	r.node = node
 	rpcs := &r.sets
-	rpcs.reserve = cluster.AtNode(r.node, "backup_reserve", r.reserveForBackup)
-	rpcs.checkpoint = cluster.AtNode(r.node, "backup_checkpoint", inSetBackup(r, (*setBackupJob).checkpoint))
-	rpcs.upload = cluster.AtNode(r.node, "backup_upload", inSetBackup(r, (*setBackupJob).upload))
-	rpcs.release = cluster.AtNode(r.node, "backup_release", inSetBackup(r, (*setBackupJob).release))
+	rpcs.reserve = cluster.AtNode(r.node, reserveMethod, r.reserveForBackup)
+	rpcs.checkpoint = cluster.AtNode(r.node, checkpointMethod, inSetBackup(r, (*setBackupJob).checkpoint))
+	rpcs.upload = cluster.AtNode(r.node, uploadMethod, inSetBackup(r, (*setBackupJob).upload))
+	rpcs.release = cluster.AtNode(r.node, releaseMethod, inSetBackup(r, (*setBackupJob).release))
 }
 
 // uploadAllSets has one node of each replica set upload its store, as of one instant.

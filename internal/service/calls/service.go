@@ -72,7 +72,7 @@ type Service struct {
 // Open starts the built-in relay, unless cfg names an external one. Call it before deps.Node opens.
 func Open(cfg Config, deps Deps) (*Service, error) {
 	s := &Service{Deps: deps, config: cfg, instance: rand.Text()[:8], admitted: map[entity.Ref][]participant{}}
-	s.admitAt = cluster.AtNode(deps.Node, "relay", s.admit)
+	s.admitAt = cluster.AtNode(deps.Node, admitMethod, s.admit)
 	if cfg.IsExternal() {
 		return s, s.readExternalSecret()
 	}

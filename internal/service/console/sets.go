@@ -22,16 +22,16 @@ type otherSets struct {
 // RegisterRPCs connects the console to those of the other replica sets. Call it once, before the first request.
 func (c *Console) RegisterRPCs() {
 	c.others = otherSets{
-		problems: cluster.AtOtherLeaders(c.Host, "console_problems", c.problems),
-		webhook: cluster.AtOtherLeaders(c.Host, "webhook_status", func(t entity.Tenant) webhooks.Status {
+		problems: cluster.AtOtherLeaders(c.Host, problemsMethod, c.problems),
+		webhook: cluster.AtOtherLeaders(c.Host, webhookStatusMethod, func(t entity.Tenant) webhooks.Status {
 			s, _ := c.Webhooks.Status(t)
 			return s
 		}),
-		resume: cluster.AtOtherLeaders(c.Host, "webhook_resume", func(t entity.Tenant) none {
+		resume: cluster.AtOtherLeaders(c.Host, resumeWebhookMethod, func(t entity.Tenant) none {
 			c.Webhooks.Resume(t)
 			return none{}
 		}),
-		resend: cluster.AtOtherLeaders(c.Host, "webhook_resend", c.resend),
+		resend: cluster.AtOtherLeaders(c.Host, resendWebhookMethod, c.resend),
 	}
 }
 

@@ -13,15 +13,15 @@ import (
 	"google.golang.org/protobuf/compiler/protogen"
 )
 
-// clusterProto defines the only gRPC service. The services of all other files are entity methods.
-const clusterProto = "actors/cluster/clusterpb/cluster.proto"
+// clusterProtos define the only gRPC services. The services of all other files are entity methods.
+var clusterProtos = []string{"actors/cluster/clusterpb/cluster.proto", "actors/cluster/clusterpb/control.proto"}
 
-// addClusterService generates the messages and the gRPC stubs of clusterProto, if root has that file.
+// addClusterService generates the messages and the gRPC stubs of clusterProtos, if root has those files.
 func addClusterService(ctx context.Context, root string, fresh map[string][]byte) error {
-	if _, err := os.Stat(filepath.Join(root, clusterProto)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(root, clusterProtos[0])); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	request, err := compile(ctx, root, []string{clusterProto})
+	request, err := compile(ctx, root, clusterProtos)
 	if err != nil {
 		return err
 	}
