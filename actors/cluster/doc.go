@@ -31,4 +31,6 @@
 //	nodedir     a node's data directory: identity, join, recovery and restore
 //	sets        routing to replica sets, and the clients of their feeds
 //	feed        a node's side of those feeds
+//	peers       the streams to the other nodes of the own set
+//	mirror      copies of uploaded files on those nodes
 package cluster

@@ -9,8 +9,6 @@ import (
 
 // Errors that clients can receive.
 var (
-	errPeerObjectNotFound = entity.DefineError(entity.NotFound, "peer_object_not_found",
-		"the node does not have this object")
 	errClusterListenFailed = entity.DefineError(entity.Conflict, "cluster_listen_failed",
 		"cannot listen for other nodes (cluster.listen): {detail}")
 	errClusterAddressRequired = entity.DefineError(entity.Invalid, "cluster_address_required",
@@ -47,8 +45,6 @@ var (
 		"there is no gateway invitation with the ID {id}; list them with kith cluster status")
 	errGatewayInvitationRevoked = entity.DefineError(entity.Denied, "gateway_invitation_revoked",
 		"this invitation was revoked; get a new one with kith cluster invite --gateway")
-	errNodeMoved = entity.DefineError(entity.Conflict, "node_moved",
-		"a split has moved this node to another replica set")
 	errSetHasOneShard = entity.DefineError(entity.Conflict, "replica_set_has_one_shard",
 		"a replica set with one shard cannot be split")
 	errSplitNodeCount = entity.DefineError(entity.Invalid, "split_node_count",
@@ -67,8 +63,6 @@ var (
 		"replica set {set} was already restored on another node; add further nodes with an empty data directory")
 	errRestoreInProgress = entity.DefineError(entity.Overloaded, "restore_in_progress",
 		"the cluster is being restored; restore and start one node of every replica set first")
-	errPeerRecovered = entity.DefineError(entity.Conflict, "peer_recovered",
-		"the node now belongs to a recovered copy of this cluster")
 	errClusterMismatch = entity.DefineError(entity.Conflict, "cluster_mismatch",
 		"the node belongs to another cluster, because one of the two was recovered, restored or recreated; stop the outdated cluster, and rejoin its nodes with empty data directories")
 	errNotACluster = entity.DefineError(entity.Conflict, "not_a_cluster",

@@ -19,6 +19,7 @@ import (
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/nodedir"
+	"kith.example/actors/cluster/peers"
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/replica"
 	"kith.example/actors/cluster/sets"
@@ -60,8 +61,7 @@ type group struct {
 
 	proposing sync.RWMutex // shared by proposals; a global snapshot locks it to pause them
 
-	peersMu    sync.Mutex // serializes updates to peers
-	peers      atomic.Pointer[map[uint64]*peer]
+	peers      *peers.Table
 	heartbeat  atomic.Pointer[gossip.Heartbeat]
 	comparison comparison
 	copies     atomic.Int64 // number of snapshots being sent
@@ -172,14 +172,13 @@ func (n *Node) startGroup(c *nodedir.Identity, found func(addr string) error) (g
 	clusterpb.RegisterClusterServer(g.server, service{group: g})
 	n.handlers.Register(g.server)
 	g.local = &replica.Local{Reader: n.Reader, Router: &g.router, Machine: &g.machine, ReadIndex: n.readIndex}
-	g.presence = &gossip.Receiver{Scope: g.Scope, Shards: g.ownShards, Changed: g.applyPresence}
 	g.sets = g.newSetRouter()
 	g.feeds = g.newFeedServer()
 	g.updateHeartbeat()
 	n.group.Store(g)
 	n.DB.CountFsyncsOf(g.logStore)
 	g.watchLocalPresence()
-	g.syncPeers(g.machine.Membership.Load())
+	g.peers.Sync(g.machine.Membership.Load())
 	g.Spawn(func() { _ = g.server.Serve(g.listener) }) // Returns when stop stops the server.
 	g.Spawn(func() { g.member.Run(g.Ctx) })
 	g.Spawn(func() { g.runHeartbeats(g.Ctx) })
@@ -215,10 +214,11 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	if r.Sets != nil { // Sessions outlast an outage of this set, so their feeds must be able to resume.
 		g.retainLog()
 	}
-	g.peers.Store(&map[uint64]*peer{})
 	g.Scope = transport.NewScope()
+	g.presence = &gossip.Receiver{Scope: g.Scope, Shards: g.ownShards, Changed: g.applyPresence}
+	g.peers = g.newPeerTable()
 	g.member, err = raft.Start(raft.Config{
-		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.IDs(true), Learners: r.IDs(false), Send: g.send, Fail: g.fail,
+		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.IDs(true), Learners: r.IDs(false), Send: g.peers.Send, Fail: g.fail,
 		Group: g.machine.Group(),
 		Changed: func() {
 			select {
@@ -227,10 +227,26 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 			}
 		},
 	})
+	g.peers.Member = g.member
 	if errors.Is(err, ErrBehind) {
 		return errors.Join(err, g.noteBehind())
 	}
 	return err
+}
+
+func (g *group) newPeerTable() *peers.Table {
+	return &peers.Table{
+		Scope:         g.Scope,
+		Transport:     g.transport,
+		Machine:       &g.machine,
+		Presence:      g.presence,
+		Seeds:         g.Settings.Join,
+		Log:           g.Log,
+		HeartbeatFor:  g.heartbeatFor,
+		LocalPresence: g.Sessions.LocalPresence,
+		Stays:         g.stays,
+		Fail:          g.fail,
+	}
 }
 
 // serve starts publishing applied entries to sessions. The caller must hold g.machine.mu.
@@ -288,7 +304,7 @@ func (g *group) begin() {
 // applied is called by the state machine after it applies an entry.
 func (g *group) applied(index uint64, e *replica.Entry) {
 	if e.Membership != nil {
-		g.syncPeers(e.Membership)
+		g.peers.Sync(e.Membership)
 		g.listener.CloseOutdated()
 		switch before, after := e.Replaced, e.Membership; {
 		case before.Shards != after.Shards:
@@ -339,11 +355,11 @@ func (g *group) fail(err error) {
 // noteBehind records in the identity file that the next start must fetch a snapshot.
 func (g *group) noteBehind() error {
 	c := *g.identity
-	for _, p := range *g.peers.Load() {
-		c.Fetch = append(c.Fetch, *p.addr.Load())
+	for _, p := range g.peers.All() {
+		c.Fetch = append(c.Fetch, p.Address().Addr)
 	}
 	for _, m := range g.machine.Membership.Load().Members {
-		if m.ID != c.ID && g.peer(m.ID) == nil {
+		if m.ID != c.ID && g.peers.Get(m.ID) == nil {
 			c.Fetch = append(c.Fetch, m.Addr)
 		}
 	}

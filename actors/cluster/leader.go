@@ -28,7 +28,7 @@ func (g *group) runRoles(ctx context.Context) {
 		if s.Leader != 0 && (s.Leader != known.Leader || s.Term != known.Term) {
 			known = s
 			g.leaders.Add(1)
-			g.Log.Info("leader elected", "node", g.nameOf(s.Leader), "term", s.Term)
+			g.Log.Info("leader elected", "node", g.peers.NameOf(s.Leader), "term", s.Term)
 		}
 		playing, cancel := context.WithCancel(ctx)
 		var played sync.WaitGroup
@@ -170,8 +170,8 @@ func (s service) Commands(stream clusterpb.Cluster_CommandsServer) error {
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	fromGateway := transport.SenderOf(stream.Context()).Role == transport.RoleGateway
-	if p := s.peer(transport.NumberField(stream.Context(), transport.FromField)); p != nil && !fromGateway {
-		defer context.AfterFunc(p.ctx, cancel)()
+	if p := s.peers.Get(transport.NumberField(stream.Context(), transport.FromField)); p != nil && !fromGateway {
+		defer context.AfterFunc(p.Ctx, cancel)()
 	}
 	var decode func([]byte) (*entity.Call, *entity.Error)
 	if fromGateway {
@@ -183,8 +183,8 @@ func (s service) Commands(stream clusterpb.Cluster_CommandsServer) error {
 // follow maintains a command stream to the leader until ctx is done.
 func (g *group) follow(ctx context.Context, s raft.Status) {
 	for ctx.Err() == nil {
-		if p := g.peer(s.Leader); p != nil {
-			replica.SendCommands(transport.WithSet(ctx, g.setID()), g.transport.To(p.address()), s.Term, &g.router, g.attach)
+		if p := g.peers.Get(s.Leader); p != nil {
+			replica.SendCommands(transport.WithSet(ctx, g.setID()), g.transport.To(p.Address()), s.Term, &g.router, g.attach)
 		}
 		transport.Sleep(ctx, transport.PollInterval) // A new leader may not be accepting streams yet.
 	}

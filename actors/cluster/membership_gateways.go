@@ -25,8 +25,8 @@ func (n *Node) InviteGateway(listen string) (text, id string, err error) {
 	}
 	g := n.group.Load()
 	i := membership.Invitation{Pin: g.transport.Pin, Secret: membership.Random(membership.GatewayInvitation.SecretBytes), Addrs: []string{g.transport.Addr}}
-	for _, p := range *g.peers.Load() {
-		i.Addrs = append(i.Addrs, *p.addr.Load())
+	for _, p := range g.peers.All() {
+		i.Addrs = append(i.Addrs, p.Address().Addr)
 	}
 	pin := transport.PinOf(ed25519.NewKeyFromSeed(i.Secret))
 	id, err = n.rpcs.addGatewayKey(0, membership.GatewayKey{Pin: pin[:], Created: n.Now().UTC()})

@@ -88,9 +88,9 @@ func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*cluster
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range *g.peers.Load() {
-		if p.id != a.Id {
-			given.Addresses = append(given.Addresses, *p.addr.Load())
+	for _, p := range g.peers.All() {
+		if p.ID != a.Id {
+			given.Addresses = append(given.Addresses, p.Address().Addr)
 		}
 	}
 	err = g.CatchUp()

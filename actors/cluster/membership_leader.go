@@ -66,7 +66,7 @@ func (t *term) updateMembership() error {
 		}
 		m.Addr = t.transport.Addr
 		if m.ID != t.identity.ID {
-			m.Addr = t.addrOf(m.ID)
+			m.Addr = t.peers.AddrOf(m.ID)
 		}
 		if !m.Voter && heartbeat.Ready && heartbeat.HasFiles && !now.IsLeaving(m.ID) {
 			fit = append(fit, m)
@@ -89,13 +89,6 @@ func (t *term) updateMembership() error {
 		return nil
 	}
 	return t.propose(t.number, &replica.Entry{Membership: next})
-}
-
-func (g *group) addrOf(id uint64) string {
-	if p := g.peer(id); p != nil {
-		return *p.addr.Load()
-	}
-	return ""
 }
 
 // change proposes a new role for a member and waits until it is applied. The caller must hold changeMu.
@@ -144,7 +137,7 @@ func (t *term) admit(a membership.Admission) (none struct{}, err error) {
 		return none, transport.ErrNodeVersionTooOld
 	case a.Region != t.Settings.Region:
 		return none, errNodeRegionMismatch.With(a.Region, t.Settings.Region)
-	case namesake != nil && (namesake.ID == t.identity.ID || t.peer(namesake.ID).Silence() < gossip.DownTimeout):
+	case namesake != nil && (namesake.ID == t.identity.ID || t.peers.Get(namesake.ID).Silence() < gossip.DownTimeout):
 		return none, errNodeNameInUse.With(a.Name)
 	case namesake != nil:
 		t.Log.Warn("replacing node that rejoined with an empty data directory", "node", a.Name)

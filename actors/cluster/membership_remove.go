@@ -3,12 +3,12 @@ package cluster
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/peers"
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/transport"
 )
@@ -28,7 +28,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, errVotersChanged
 	}
 	next := t.machine.Membership.Load().Without(m.ID)
-	if next.QuorumMargin(t.probeMembers(next.IDs(true))) < 0 {
+	if next.QuorumMargin(t.peers.Probe(next.IDs(true))) < 0 {
 		return none, errQuorumAtRisk.With(name)
 	}
 	if m.ID != t.identity.ID {
@@ -57,7 +57,7 @@ const fileSyncTimeout = 20 * time.Second
 func (t *term) drainFiles(name string) (*membership.State, error) {
 	now := t.machine.Membership.Load()
 	m := now.ByName(name)
-	present := t.probeMembers(now.IDs(true))
+	present := t.peers.Probe(now.IDs(true))
 	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.Without(m.ID).QuorumMargin(present) < 0 {
 		return now, nil // The node is down, or will not be removed in this term.
 	}
@@ -80,11 +80,11 @@ func (t *term) drainFiles(name string) (*membership.State, error) {
 	if needsLook(t.identity.ID) {
 		t.OnReconnect()
 	}
-	_ = t.onQuorum(func(p *peer) error { // Peers report the result in their heartbeats.
-		if !needsLook(p.id) {
+	_ = t.peers.OnQuorum(func(p *peers.Peer) error { // Peers report the result in their heartbeats.
+		if !needsLook(p.ID) {
 			return nil
 		}
-		return t.requestFileSync(p)
+		return t.peers.RequestFileSync(p)
 	})
 	for end := time.Now().Add(fileSyncTimeout); now.Without(m.ID).QuorumMargin(has) < 0; {
 		if !transport.Sleep(t.ctx, gossip.HeartbeatInterval) {
@@ -97,48 +97,13 @@ func (t *term) drainFiles(name string) (*membership.State, error) {
 	return now, nil
 }
 
-func (g *group) requestFileSync(p *peer) error {
-	ctx, cancel := context.WithTimeout(p.ctx, transport.RPCTimeout)
-	defer cancel()
-	_, err := g.transport.To(p.address()).SyncFiles(ctx, &clusterpb.Empty{})
-	return err
-}
-
 // SyncFiles implements clusterpb.ClusterServer.
 func (s service) SyncFiles(context.Context, *clusterpb.Empty) (*clusterpb.Empty, error) {
 	s.OnReconnect()
 	return &clusterpb.Empty{}, nil
 }
 
-// probeMembers contacts the given members and returns a predicate that is true for members that are
-// running and not shutting down. Heartbeats are not enough, because a stopped node still looks alive for
-// gossip.LivenessTimeout.
-func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
-	ctx, cancel := context.WithTimeout(g.Ctx, gossip.LivenessTimeout)
-	defer cancel()
-	var asking sync.WaitGroup
-	answered := make([]bool, len(ids))
-	for i, id := range ids {
-		if p := g.peer(id); p != nil && p.Alive() {
-			asking.Go(func() { answered[i] = g.isRunning(ctx, p.address()) }) // Exits when ctx is done.
-		} else if id == g.identity.ID {
-			answered[i] = g.stays()
-		}
-	}
-	asking.Wait()
-	return func(id uint64) bool {
-		i := slices.Index(ids, id)
-		return i >= 0 && answered[i]
-	}
-}
-
 func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
-
-// isRunning reports whether a node answers and is not shutting down.
-func (g *group) isRunning(ctx context.Context, at transport.Address) bool {
-	state, err := g.transport.To(at).Probe(ctx, &clusterpb.Empty{})
-	return err == nil && !state.Stopping
-}
 
 // Probe implements clusterpb.ClusterServer.
 func (s service) Probe(context.Context, *clusterpb.Empty) (*clusterpb.ProbeResponse, error) {

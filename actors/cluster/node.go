@@ -14,6 +14,7 @@ import (
 
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/membership"
+	"kith.example/actors/cluster/mirror"
 	"kith.example/actors/cluster/nodedir"
 	"kith.example/actors/cluster/sets"
 	"kith.example/actors/cluster/transport"
@@ -73,10 +74,10 @@ type Node struct {
 
 	clock      host.Clock // the local machine's clock
 	handlers   transport.Handlers
-	files      atomic.Pointer[Files]     // nil until Files.Serve
-	standalone atomic.Pointer[host.Host] // nil once commands go through Raft
-	host       atomic.Pointer[host.Host] // nil on a follower
-	group      atomic.Pointer[group]     // nil on a single server
+	files      atomic.Pointer[mirror.Files] // nil until Files.Serve
+	standalone atomic.Pointer[host.Host]    // nil once commands go through Raft
+	host       atomic.Pointer[host.Host]    // nil on a follower
+	group      atomic.Pointer[group]        // nil on a single server
 	begun      atomic.Bool
 
 	bootstrapMu sync.Mutex // serializes bootstrap and Leave

@@ -5,36 +5,16 @@ import (
 
 	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/peers"
 	"kith.example/actors/cluster/replica"
 	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 )
 
-// broadcast queues a gossip message for every peer.
-func (g *group) broadcast(m *clusterpb.Message) {
-	for _, p := range *g.peers.Load() {
-		p.gossip.Put(m)
-	}
-}
-
-// sendGossip opens a gossip stream to p and sends the full local presence, followed by queued messages.
-// sendMessages logs connection failures, so errors are ignored here.
-func (g *group) sendGossip(ctx context.Context, end context.CancelCauseFunc, p *peer) {
-	stream, err := g.transport.To(p.address()).Gossip(transport.WithSet(ctx, g.setID()))
-	if err != nil || transport.AwaitAccepted(stream, &clusterpb.Empty{}, transport.ConnectTimeout, end) != nil {
-		return
-	}
-	p.gossip.Reset(true)
-	defer p.gossip.Reset(false)
-	if gossip.SendPresence(stream.Send, g.heartbeatFor(p), g.Sessions.LocalPresence()) == nil {
-		_ = p.gossip.SendTo(ctx, stream.Send) // The caller reconnects.
-	}
-}
-
 // Gossip implements clusterpb.ClusterServer.
 func (s service) Gossip(stream clusterpb.Cluster_GossipServer) error {
-	p := s.sendingPeer(stream.Context())
-	return s.presence.Read(p.ctx, &p.Reporter, func(context.Context) error {
+	p := s.peers.Sender(stream.Context())
+	return s.presence.Read(p.Ctx, &p.Reporter, func(context.Context) error {
 		if err := stream.Send(&clusterpb.Empty{}); err != nil {
 			return err
 		}
@@ -42,7 +22,7 @@ func (s service) Gossip(stream clusterpb.Cluster_GossipServer) error {
 	})
 }
 
-func (g *group) handleGossip(p *peer, m *clusterpb.Message) error {
+func (g *group) handleGossip(p *peers.Peer, m *clusterpb.Message) error {
 	g.presence.Handle(&p.Reporter, m)
 	if gossip.IsHeartbeat(m) {
 		heartbeat, err := gossip.DecodeHeartbeat(m)
@@ -53,7 +33,7 @@ func (g *group) handleGossip(p *peer, m *clusterpb.Message) error {
 	}
 	switch m := m.Kind.(type) {
 	case *clusterpb.Message_PresenceComplete:
-		if g.member.Status().Leader == p.id {
+		if g.member.Status().Leader == p.ID {
 			g.signalsLost()
 		}
 		g.OnReconnect()
@@ -67,7 +47,7 @@ func (g *group) handleGossip(p *peer, m *clusterpb.Message) error {
 func (g *group) signal(signals []*entity.Event) {
 	after := g.member.Status().Applied.Index
 	g.publishSignals(after, signals)
-	g.broadcast(clusterpb.SignalsMessage(after, signals))
+	g.peers.Broadcast(clusterpb.SignalsMessage(after, signals))
 }
 
 func (g *group) handleSignals(m *clusterpb.Signals) error {

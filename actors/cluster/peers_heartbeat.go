@@ -7,6 +7,7 @@ import (
 
 	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/gossip"
+	"kith.example/actors/cluster/peers"
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
@@ -27,7 +28,7 @@ func (g *group) heartbeatOf(id uint64) *gossip.Heartbeat {
 	if id == g.identity.ID {
 		return g.heartbeat.Load()
 	}
-	if p := g.peer(id); p != nil && p.Alive() {
+	if p := g.peers.Get(id); p != nil && p.Alive() {
 		return &p.LastHeartbeat.Load().Heartbeat
 	}
 	return nil
@@ -39,8 +40,8 @@ func (g *group) alive(id uint64) bool { return g.heartbeatOf(id) != nil }
 func (g *group) runHeartbeats(ctx context.Context) {
 	for round, trimmed := 0, time.Now(); transport.Sleep(ctx, gossip.HeartbeatInterval); round++ {
 		g.updateHeartbeat()
-		for _, p := range *g.peers.Load() {
-			p.gossip.Put(g.heartbeatFor(p))
+		for _, p := range g.peers.All() {
+			p.Gossip.Put(g.heartbeatFor(p))
 			if p.Silence() > gossip.DownTimeout {
 				g.presence.Clear(&p.Reporter)
 			}
@@ -99,12 +100,12 @@ const maxSkew = time.Minute
 
 func (g *group) clockIsSkewed() bool {
 	return g.machine.Membership.Load().QuorumMargin(func(id uint64) bool {
-		p := g.peer(id)
+		p := g.peers.Get(id)
 		return p != nil && p.Alive() && p.LastHeartbeat.Load().Ahead.Abs() > maxSkew
 	}) >= 0
 }
 
-func (g *group) heartbeatFor(p *peer) *clusterpb.Message {
+func (g *group) heartbeatFor(p *peers.Peer) *clusterpb.Message {
 	heartbeat := g.heartbeatNow()
 	if h := p.LastHeartbeat.Load(); h != nil {
 		heartbeat.Seen = h.Highest
@@ -122,7 +123,7 @@ func (g *group) heartbeatNow() *gossip.Heartbeat {
 	return &heartbeat
 }
 
-func (g *group) handleHeartbeat(p *peer, heartbeat gossip.Heartbeat) {
+func (g *group) handleHeartbeat(p *peers.Peer, heartbeat gossip.Heartbeat) {
 	h := &gossip.ReceivedHeartbeat{Heartbeat: heartbeat, At: time.Now(), Ahead: heartbeat.Machine.Sub(g.clock.Now()), Highest: heartbeat.Applied}
 	if before := p.LastHeartbeat.Load(); before != nil {
 		h.Highest = max(h.Highest, before.Highest)
@@ -131,11 +132,11 @@ func (g *group) handleHeartbeat(p *peer, heartbeat gossip.Heartbeat) {
 	if heartbeat.Seen > g.entries.Last().Index {
 		g.fail(raft.ErrRolledBack)
 	}
-	if g.begun.Load() && heartbeat.Leader == p.id && !heartbeat.Time.IsZero() && g.member.Status().Leader == p.id {
+	if g.begun.Load() && heartbeat.Leader == p.ID && !heartbeat.Time.IsZero() && g.member.Status().Leader == p.ID {
 		g.FollowClock(heartbeat.Time)
 	}
-	if g.comparison.differs(p.id, heartbeat.Sum) {
-		g.Log.Error("replicas have diverged; run kith cluster check to find the node to replace", "node", g.nameOf(p.id), "entry", heartbeat.Sum.Index)
+	if g.comparison.differs(p.ID, heartbeat.Sum) {
+		g.Log.Error("replicas have diverged; run kith cluster check to find the node to replace", "node", g.peers.NameOf(p.ID), "entry", heartbeat.Sum.Index)
 	}
 }
 
@@ -148,7 +149,7 @@ func (g *group) appliedByAll() uint64 {
 			least = min(least, h.Applied)
 		}
 	}
-	for _, p := range *g.peers.Load() {
+	for _, p := range g.peers.All() {
 		h := p.LastHeartbeat.Load()
 		if h == nil {
 			return 0
@@ -161,7 +162,7 @@ func (g *group) appliedByAll() uint64 {
 // othersIndexed implements host.Config.OthersIndexed.
 func (g *group) othersIndexed() uint64 {
 	least := uint64(math.MaxUint64)
-	for _, p := range *g.peers.Load() {
+	for _, p := range g.peers.All() {
 		switch h := p.LastHeartbeat.Load(); {
 		case p.Silence() > journalRetention:
 		case h == nil:

@@ -16,7 +16,7 @@ func (g *group) applyPresence(c entity.PresenceChange) {
 // watchLocalPresence reports this node's presence to the other nodes and the subscribed gateways.
 func (g *group) watchLocalPresence() {
 	changed := func(c entity.PresenceChange) {
-		g.broadcast(clusterpb.PresenceMessage(c))
+		g.peers.Broadcast(clusterpb.PresenceMessage(c))
 		g.sets.ReportPresence(c)
 		if c.Room == 0 || g.localSeats.Apply(c) {
 			g.feeds.PresenceChanged(c)

@@ -9,6 +9,7 @@ import (
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/nodedir"
+	"kith.example/actors/cluster/peers"
 	"kith.example/actors/cluster/raft"
 	"kith.example/actors/cluster/sets"
 	"kith.example/actors/cluster/transport"
@@ -52,8 +53,8 @@ func atLeader[Req, Resp any](n *Node, method transport.Method[Req, Resp], do fun
 			if err != transport.ErrNoLeader || g == nil {
 				return a, err
 			}
-			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.Alive() {
-				if a, err = method.Call(g.Ctx, g.transport, leader.address(), q); !errors.Is(err, transport.ErrNoLeader) {
+			if leader := g.peers.Get(g.member.Status().Leader); leader != nil && leader.Alive() {
+				if a, err = method.Call(g.Ctx, g.transport, leader.Address(), q); !errors.Is(err, transport.ErrNoLeader) {
 					return a, err
 				}
 			}
@@ -81,8 +82,8 @@ func AtNode[Req, Resp any](
 			return a, errNotACluster
 		}
 		if m := g.machine.Membership.Load().ByName(node); m != nil {
-			if p := g.peer(m.ID); p != nil && p.Silence() < gossip.DownTimeout {
-				return method.Call(ctx, g.transport, p.address(), q)
+			if p := g.peers.Get(m.ID); p != nil && p.Silence() < gossip.DownTimeout {
+				return method.Call(ctx, g.transport, p.Address(), q)
 			}
 		}
 		if to, ok := g.sets.AddressOfNode(node); ok {
@@ -99,8 +100,8 @@ func Broadcast[Req any](n *Node, toNode, inSet transport.Method[Req, struct{}], 
 	toNode.Handle(&n.handlers, func(q Req) (struct{}, error) { return struct{}{}, do(q) })
 	toPeers := func(q Req) (none struct{}, _ error) {
 		g := n.group.Load()
-		return none, g.onQuorum(func(p *peer) error {
-			_, err := toNode.Call(p.ctx, g.transport, p.address(), q)
+		return none, g.peers.OnQuorum(func(p *peers.Peer) error {
+			_, err := toNode.Call(p.Ctx, g.transport, p.Address(), q)
 			return err
 		})
 	}
@@ -117,38 +118,6 @@ func Broadcast[Req any](n *Node, toNode, inSet transport.Method[Req, struct{}], 
 		}
 		return err
 	}
-}
-
-// onQuorum calls do concurrently for every live peer. It returns nil as soon as this node and the
-// successful peers form a quorum.
-func (g *group) onQuorum(do func(*peer) error) error {
-	type result struct {
-		id  uint64
-		err error
-	}
-	peers := *g.peers.Load()
-	results := make(chan result, len(peers))
-	asked := 0
-	for _, p := range peers {
-		if p.Silence() < gossip.DownTimeout && g.Enter() {
-			asked++
-			go func() { // Exits at the latest when p.ctx is done.
-				defer g.Exit()
-				results <- result{p.id, do(p)}
-			}()
-		}
-	}
-	errs := []error{errors.New("failed to replicate to a majority of the cluster")}
-	done := map[uint64]bool{g.identity.ID: true}
-	for ; g.machine.Membership.Load().QuorumMargin(func(id uint64) bool { return done[id] }) < 0; asked-- {
-		if asked == 0 {
-			return errors.Join(errs...)
-		}
-		r := <-results
-		done[r.id] = r.err == nil
-		errs = append(errs, r.err)
-	}
-	return nil
 }
 
 // leaderRPCs holds this package's remote calls to the leader.

@@ -55,14 +55,14 @@ func (g *group) admitCall(ctx context.Context, method string) error {
 	to := transport.NumberField(ctx, transport.ToField)
 	switch {
 	case cluster != 0 && cluster == r.Replaces:
-		return errPeerRecovered
+		return transport.ErrPeerRecovered
 	case cluster != g.identity.Cluster:
 		g.noteForeignCluster()
 		return errClusterMismatch
 	case slices.Contains(r.Removed, from):
 		return transport.ErrNodeRemoved
 	case slices.Contains(r.Moved, from) && (method == transport.MethodPrefix+"Raft" || method == transport.MethodPrefix+"Gossip"):
-		return errNodeMoved
+		return transport.ErrNodeMoved
 	case from == 0 || from == g.identity.ID || to != 0 && to != g.identity.ID:
 		return transport.ErrPeerAddressReused
 	}
@@ -91,4 +91,36 @@ func (s service) Tunnel(stream clusterpb.Cluster_TunnelServer) error {
 // Invoke implements clusterpb.ClusterServer.
 func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
 	return s.handlers.Invoke(s.contract(), req)
+}
+
+// PutObject implements clusterpb.ClusterServer.
+func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
+	f := s.files.Load()
+	if f == nil {
+		return errNodeStarting
+	}
+	return f.ServePutObject(stream)
+}
+
+// GetObject implements clusterpb.ClusterServer.
+func (s service) GetObject(req *clusterpb.GetObjectRequest, stream clusterpb.Cluster_GetObjectServer) error {
+	f := s.files.Load()
+	if f == nil {
+		return errNodeStarting
+	}
+	return f.ServeGetObject(s.Scope, req, stream)
+}
+
+// DeleteObject implements clusterpb.ClusterServer.
+func (s service) DeleteObject(_ context.Context, req *clusterpb.DeleteObjectRequest) (*clusterpb.Empty, error) {
+	f := s.files.Load()
+	if f == nil {
+		return nil, errNodeStarting
+	}
+	return &clusterpb.Empty{}, f.DeleteCopy(req.Name)
+}
+
+// Raft implements clusterpb.ClusterServer.
+func (s service) Raft(stream clusterpb.Cluster_RaftServer) error {
+	return s.peers.ServeRaft(stream)
 }

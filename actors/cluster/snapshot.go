@@ -38,7 +38,7 @@ func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Clust
 			err = g.DB.Send(w, dir)
 		}
 		if err != nil {
-			g.Log.Warn("failed to send snapshot", "node", g.nameOf(transport.NumberField(stream.Context(), transport.FromField)), "error", err)
+			g.Log.Warn("failed to send snapshot", "node", g.peers.NameOf(transport.NumberField(stream.Context(), transport.FromField)), "error", err)
 		}
 		return err
 	})

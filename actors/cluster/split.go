@@ -101,7 +101,7 @@ func (t *term) planSplit(onto []string) (*membership.State, error) {
 // The moved shards are unavailable for as long as the learners lag.
 func (t *term) awaitLearners(ids []uint64) error {
 	index := t.member.Status().Applied.Index
-	present := t.probeMembers(ids)
+	present := t.peers.Probe(ids)
 	lags := func(id uint64) bool {
 		h := t.heartbeatOf(id)
 		return !present(id) || h == nil || !h.Ready || h.Unfit || h.Applied < index || t.comparison.hasDiffered(id)
@@ -111,7 +111,7 @@ func (t *term) awaitLearners(ids []uint64) error {
 		case i < 0:
 			return nil
 		case time.Now().After(end):
-			return errLearnerNotReady.With(t.nameOf(ids[i]))
+			return errLearnerNotReady.With(t.peers.NameOf(ids[i]))
 		case !transport.Sleep(t.ctx, transport.PollInterval):
 			return transport.ErrNoLeader
 		}

@@ -52,8 +52,8 @@ func (g *group) noteForeignCluster() { g.foreignClusterSeen.Store(new(time.Now()
 
 // seesForeignCluster reports whether a running node has this cluster's key but a different cluster ID.
 func (g *group) seesForeignCluster() bool {
-	for _, p := range *g.peers.Load() {
-		if err := p.failure.Load(); err != nil && errors.Is(*err, errClusterMismatch) {
+	for _, p := range g.peers.All() {
+		if err := p.Failure.Load(); err != nil && errors.Is(*err, errClusterMismatch) {
 			return true
 		}
 	}
@@ -65,11 +65,11 @@ func (g *group) statusOf(m membership.Member, running bool, leader, newest uint6
 	s := health.NewNodeStatus(m, running, leader)
 	heartbeat := g.heartbeat.Load()
 	s.Differs = g.comparison.hasDiffered(m.ID)
-	if p := g.peer(m.ID); p != nil {
+	if p := g.peers.Get(m.ID); p != nil {
 		if !s.Running {
 			s.AwayMs = max(1, p.Silence().Milliseconds())
 		}
-		if err := p.failure.Load(); err != nil {
+		if err := p.Failure.Load(); err != nil {
 			s.Problem = (*err).Error()
 		}
 		h := p.LastHeartbeat.Load()

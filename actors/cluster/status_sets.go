@@ -38,7 +38,7 @@ func (g *group) ownSetStatus(r *membership.State, asks bool) health.SetStatus {
 	running := g.alive
 	newest := uint64(0)
 	if asks {
-		running = g.probeMembers(append(r.IDs(true), r.IDs(false)...))
+		running = g.peers.Probe(append(r.IDs(true), r.IDs(false)...))
 	}
 	for _, m := range r.Members {
 		if p := g.heartbeatOf(m.ID); p != nil {

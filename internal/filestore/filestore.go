@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith.example/actors/cluster"
+	"kith.example/actors/cluster/mirror"
 	"kith.example/actors/entity"
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/actors/policy"
@@ -55,7 +56,7 @@ type Deps struct {
 type Store struct {
 	Deps
 	Files *files.Service // handles uploads and downloads
-	Peers *cluster.Files // exchanges objects with the other nodes
+	Peers *mirror.Files  // exchanges objects with the other nodes
 
 	checking      sync.Mutex    // held during a file check
 	peerConnected chan struct{} // wakes SyncWithPeers

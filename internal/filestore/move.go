@@ -16,6 +16,7 @@ import (
 	"kith.example/actors/cluster"
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/health"
+	"kith.example/actors/cluster/mirror"
 	feature "kith.example/actors/feature/messaging/files"
 	"kith.example/internal/monitor"
 	"kith.example/storage/objects"
@@ -89,7 +90,7 @@ func (s *Store) openFileMove(store objects.Store) {
 // peerReadingStore also reads the objects that only the disks of other nodes have.
 type peerReadingStore struct {
 	objects.Store
-	peers *cluster.Files
+	peers *mirror.Files
 }
 
 // Open implements objects.Store.

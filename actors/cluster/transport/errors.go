@@ -43,4 +43,8 @@ var (
 		"cannot decode the other node's request")
 	errPeerFailed = entity.DefineError(entity.Internal, "peer_failed",
 		"the operation failed on another node: {detail}")
+	ErrNodeMoved = entity.DefineError(entity.Conflict, "node_moved",
+		"a split has moved this node to another replica set")
+	ErrPeerRecovered = entity.DefineError(entity.Conflict, "peer_recovered",
+		"the node now belongs to a recovered copy of this cluster")
 )

@@ -1,4 +1,4 @@
-package cluster
+package mirror
 
 import (
 	"context"
@@ -7,13 +7,14 @@ import (
 	"os"
 
 	"kith.example/actors/cluster/clusterpb"
+	"kith.example/actors/cluster/peers"
 	"kith.example/actors/cluster/transport"
 	"kith.example/storage/objects"
 )
 
 // putObject sends length bytes of body to a peer, and waits until the peer has stored them.
-func (g *group) putObject(ctx context.Context, p *peer, name string, length int64, body io.Reader) error {
-	stream, err := g.transport.BulkTo(p.address()).PutObject(ctx)
+func (g *Cluster) putObject(ctx context.Context, p *peers.Peer, name string, length int64, body io.Reader) error {
+	stream, err := g.Transport.BulkTo(p.Address()).PutObject(ctx)
 	if err != nil {
 		return err
 	}
@@ -26,12 +27,8 @@ func (g *group) putObject(ctx context.Context, p *peer, name string, length int6
 	return err
 }
 
-// PutObject implements clusterpb.ClusterServer.
-func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
-	f := s.files.Load()
-	if f == nil {
-		return errNodeStarting
-	}
+// ServePutObject stores the object in a stream.
+func (f *Files) ServePutObject(stream clusterpb.Cluster_PutObjectServer) error {
 	first, err := stream.Recv()
 	if err == nil {
 		err = f.storeCopy(stream.Context(), objects.Object{Name: first.Name, Bytes: first.Length}, transport.NewChunkReader(stream.Recv))
@@ -43,8 +40,8 @@ func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
 }
 
 // getObject opens an object on another node. Cancel ctx to close it.
-func (g *group) getObject(ctx context.Context, from transport.Address, req *clusterpb.GetObjectRequest) (io.Reader, error) {
-	stream, err := g.transport.BulkTo(from).GetObject(ctx, req)
+func (g *Cluster) getObject(ctx context.Context, from transport.Address, req *clusterpb.GetObjectRequest) (io.Reader, error) {
+	stream, err := g.Transport.BulkTo(from).GetObject(ctx, req)
 	if err == nil {
 		_, err = stream.Recv()
 	}
@@ -54,12 +51,8 @@ func (g *group) getObject(ctx context.Context, from transport.Address, req *clus
 	return transport.NewChunkReader(stream.Recv), nil
 }
 
-// GetObject implements clusterpb.ClusterServer.
-func (s service) GetObject(req *clusterpb.GetObjectRequest, stream clusterpb.Cluster_GetObjectServer) error {
-	f := s.files.Load()
-	if f == nil {
-		return errNodeStarting
-	}
+// ServeGetObject streams the local copy of an object.
+func (f *Files) ServeGetObject(s *transport.Scope, req *clusterpb.GetObjectRequest, stream clusterpb.Cluster_GetObjectServer) error {
 	return s.SendChunks(stream.Send, func(send transport.ChunkWriter) error {
 		body, err := f.openLocal(stream.Context(), req)
 		if errors.Is(err, objects.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
@@ -83,11 +76,5 @@ func (f *Files) openLocal(ctx context.Context, req *clusterpb.GetObjectRequest) 
 	return f.Store.Open(ctx, req.Name, req.Offset, req.Length)
 }
 
-// DeleteObject implements clusterpb.ClusterServer.
-func (s service) DeleteObject(_ context.Context, req *clusterpb.DeleteObjectRequest) (*clusterpb.Empty, error) {
-	f := s.files.Load()
-	if f == nil {
-		return nil, errNodeStarting
-	}
-	return &clusterpb.Empty{}, f.uploads.DeleteCopy(req.Name)
-}
+// DeleteCopy deletes the local copy of an object or of an unfinished upload.
+func (f *Files) DeleteCopy(name string) error { return f.uploads.DeleteCopy(name) }
