@@ -16,6 +16,7 @@ import (
 	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/demo"
+	"kith.example/internal/demo/devcluster"
 	"kith.example/internal/demo/replay"
 	"kith.example/internal/server"
 	"kith.example/internal/server/gctune"
@@ -103,7 +104,7 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
 	case c.Clock > 1 && c.Keep:
 		return errors.New("--clock cannot be used with --keep: it would expire data early and leave future timestamps in the data directory")
-	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.IsPublic()):
+	case c.Nodes > 1 && (c.Nodes != devcluster.SetSize || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.IsPublic()):
 		return usage("--nodes must be 1 or 3; a 3-node cluster requires a loopback address and does not support TLS, --keep, --clock or --logs")
 	case !c.Keep:
 		cfg.Backup.ManualOnly = true                           // No later server would expire the backups of a temporary store.
@@ -124,7 +125,7 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Stop()) }()
-	if c.Nodes == devNodes {
+	if c.Nodes == devcluster.SetSize {
 		return c.runNodes(cfg, model.URL)
 	}
 	c.configureModel(&cfg)

@@ -1,19 +1,15 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -21,47 +17,25 @@ import (
 	"time"
 
 	"kith.example/actors/cluster/health"
-	"kith.example/gateway/adminapi"
 	"kith.example/internal/config"
 	"kith.example/internal/demo"
+	"kith.example/internal/demo/devcluster"
 	"kith.example/internal/service/signin"
 )
 
 const (
-	devNodes        = 3                      // per replica set
-	maxDevProcesses = 9                      // each process has a digit key
-	devPoll         = 250 * time.Millisecond // matches the interval at which nodes exchange status
+	maxDevProcesses = 9 // each process has a digit key
+	maxDevSets      = 2 // leaves digit keys for three gateways
 )
 
-// A devCluster implements `kith dev --nodes 3`: one process per node or gateway, behind a reverse proxy.
-type devCluster struct {
-	cfg         config.Config // DataDir is the first node's directory
-	nodeCount   int           // in all replica sets
-	dir, url    string
-	flags       []string // passed to each node
-	gatewayJoin string   // the gateways' invitation
-	out         io.Writer
-	children    sync.WaitGroup
+// A devScreen implements `kith dev --nodes 3`. It shows the status of a development cluster, and handles key presses.
+type devScreen struct {
+	*devcluster.Cluster
+	cfg config.Config // DataDir is the first node's directory
+	out io.Writer
 
-	mu       sync.Mutex // guards the fields below and writes to out
-	nodes    []devNode  // the nodes, followed by the gateways; the length never changes
-	nextNode int        // the proxy's round-robin counter
-	codes    []string   // sign-in codes, newest first
-	board    string     // the status table at the bottom of the screen
-}
-
-// A devNode is the process of a node or a gateway.
-type devNode struct {
-	banner
-	process *os.Process // nil if the node is not running
-	ready   bool
-}
-
-func (d *devCluster) name(i int) string {
-	if i >= d.nodeCount {
-		return fmt.Sprint("gateway-", i-d.nodeCount+1)
-	}
-	return fmt.Sprint("node-", i+1)
+	mu    sync.Mutex // guards board and writes to out
+	board string     // the status table at the bottom of the screen
 }
 
 // runNodes runs a cluster under the temporary directory cfg.DataDir until the user quits.
@@ -70,25 +44,36 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	if err != nil {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
-	d := &devCluster{cfg: cfg, dir: cfg.DataDir, url: "http://" + listener.Addr().String(), out: os.Stdout}
-	d.nodeCount = c.nodeCount()
-	d.nodes = make([]devNode, c.nodeCount()+int(c.Gateways))
-	d.flags = []string{"--fake-model=" + fakeModel, "--model=" + c.Model, "--model-name=" + c.ModelName}
-	d.cfg.DataDir = filepath.Join(d.dir, d.name(0))
-	front := d.proxy()
+	d := &devScreen{cfg: cfg, out: os.Stdout}
+	d.Cluster = devcluster.New(devcluster.Config{
+		Dir:          cfg.DataDir,
+		URL:          "http://" + listener.Addr().String(),
+		Nodes:        c.nodeCount(),
+		Gateways:     int(c.Gateways),
+		Args:         slices.Concat(os.Args[1:], []string{"--fake-model=" + fakeModel, "--model=" + c.Model, "--model-name=" + c.ModelName}),
+		FakePayments: cfg.Payments.FakeURL,
+		CallAdmin: func(ctx context.Context, url, dataDir, method, path string, body, answer any) error {
+			return (&AdminFlags{Addr: url, DataDir: dataDir}).call(ctx, method, path, body, answer)
+		},
+		OnCode: d.showCode,
+	})
+	d.cfg.DataDir = d.DataDir(0)
+	front := d.Proxy()
 	server := &http.Server{Handler: front, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // A failure surfaces as connection errors in the demo.
 	defer server.Close()
-	defer d.children.Wait()
+	defer d.Wait()
+	var town sync.WaitGroup
+	defer town.Wait()
 	ctx, quit := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer quit() // Canceling ctx kills the nodes.
-	d.show(fmt.Sprintf("Starting %d nodes and setting up the demo…\n", d.nodeCount), "")
+	d.show(fmt.Sprintf("Starting %d nodes and setting up the demo…\n", d.Nodes), "")
 	if c.Sets > 1 {
-		if err := d.startS3(ctx, c.S3Server); err != nil {
+		if err := d.StartS3(ctx, c.S3Server); err != nil {
 			return fmt.Errorf("start the S3 server: %w", err)
 		}
 	}
-	t, err := d.grow(ctx, c.Pace)
+	t, err := d.openTown(ctx, c.Pace)
 	if ctx.Err() != nil {
 		return nil
 	} else if err != nil {
@@ -97,14 +82,14 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	serve := ServeCmd{Flags: c.Flags}
 	serve.DataDir = d.cfg.DataDir
 	serve.ListenWS = listener.Addr().String()
-	links := "  " + d.url + "\n\n" + serve.signInHint(d.cfg) + codesHint(d.url)
+	links := "  " + d.URL + "\n\n" + serve.signInHint(d.cfg) + codesHint(d.URL)
 	if tenant := demoTenantOf(d.cfg, d.out); tenant != "" {
-		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any email address. The code will appear here.\n"
+		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.URL) + " with any email address. The code will appear here.\n"
 	}
 	d.show(fmt.Sprintf("\nKith is ready. Open each link in its own browser tab, then try killing a node while you chat:\n\n%s\n"+
-		"Data, encryption keys and logs: %s\n", links, d.dir), "")
+		"Data, encryption keys and logs: %s\n", links, d.Dir), "")
 	defer disableEcho(true)()
-	d.children.Go(func() { t.Run(ctx) })
+	town.Go(func() { t.Run(ctx) })
 	keys := make(chan byte)
 	go func() { // Runs until stdin closes or the process exits.
 		for key := []byte{0}; ; keys <- key[0] {
@@ -117,44 +102,14 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	return nil
 }
 
-func signInAddress(url string) string { return strings.Replace(url, "//127.0.0.1:", "//localhost:", 1) }
-
-// grow starts the first node, joins the other nodes and the gateways by invitation, and sets up the demo.
-func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error) {
-	for i := range len(d.nodes) {
-		var args []string
-		var invitation adminapi.Invitation
-		switch first := (ClusterFlags{AdminFlags: d.adminFlags(0)}); {
-		case i == d.nodeCount:
-			if err := first.do(adminapi.ClusterRequest{Do: adminapi.ClusterInviteGateway}, &invitation); err != nil {
-				return nil, err
-			}
-			d.gatewayJoin = invitation.Join
-		case i > 0 && i < d.nodeCount:
-			if err := first.do(adminapi.ClusterRequest{Do: adminapi.ClusterInvite, Listen: "127.0.0.1:0"}, &invitation); err != nil {
-				return nil, err
-			}
-			args = []string{"KITH_CLUSTER__LISTEN=127.0.0.1:0", "KITH_CLUSTER__JOIN=" + invitation.Join}
-		}
-		if err := d.start(ctx, i, args...); err != nil {
-			return nil, err
-		}
-		for d.pollStatus(ctx); !d.node(i).ready; d.pollStatus(ctx) {
-			time.Sleep(devPoll / 5)
-			if d.node(i).process == nil {
-				log, err := os.ReadFile(filepath.Join(d.dir, d.name(i)+".log"))
-				return nil, errors.Join(fmt.Errorf("%s exited:\n%s", d.name(i), log), err)
-			}
-		}
-	}
-	if d.nodeCount > devNodes {
-		if err := d.split(ctx); err != nil {
-			return nil, fmt.Errorf("split the cluster: %w", err)
-		}
+// openTown starts the cluster and sets up the demo.
+func (d *devScreen) openTown(ctx context.Context, pace float64) (*demo.Town, error) {
+	if err := d.Grow(ctx); err != nil {
+		return nil, err
 	}
 	tokens := newSigner(d.cfg)
 	return demo.Open(ctx, demo.Config{
-		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
+		URL: "ws" + strings.TrimPrefix(d.URL, "http") + "/connection/websocket", HTTP: d.URL, Pace: pace,
 		CallAdmin: func(path string, body any) error {
 			return new(d.adminFlags(0)).call(ctx, http.MethodPost, path, body, new(any))
 		},
@@ -168,117 +123,37 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 	})
 }
 
-func (d *devCluster) node(i int) devNode {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.nodes[i]
+func (d *devScreen) adminFlags(i int) AdminFlags {
+	return AdminFlags{Addr: d.Process(i).Internal, DataDir: d.DataDir(i)}
 }
 
-func (d *devCluster) adminFlags(i int) AdminFlags {
-	return AdminFlags{Addr: d.node(i).Internal, DataDir: filepath.Join(d.dir, d.name(i))}
+func (d *devScreen) showCode(line string) {
+	if onTerminal(d.out) { // Never write codes to a log.
+		d.show(line+"\n", "")
+	}
 }
 
-func (d *devCluster) change(i int, do func(*devNode)) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	do(&d.nodes[i])
-}
-
-// start runs node or gateway i as a child process until ctx is done. The child exits when its stdin closes, so it
-// cannot outlive this process.
-func (d *devCluster) start(ctx context.Context, i int, environ ...string) error {
-	dir := filepath.Join(d.dir, d.name(i))
-	log, err := os.OpenFile(dir+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.CommandContext(ctx, ownExecutable(), append(slices.Concat(os.Args[1:], d.flags), "--behind", d.url, "--data-dir", dir,
-		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+d.name(i),
-		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
-	cmd.Args[0] = os.Args[0]
-	cmd.Env = append(os.Environ(), environ...)
-	cmd.Stderr = log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if i >= d.nodeCount {
-		cmd.Args = append(cmd.Args, "--as-gateway")
-		cmd.Env = append(cmd.Env, "KITH_CLUSTER__JOIN="+d.gatewayJoin)
-	}
-	_, inErr := cmd.StdinPipe()
-	out, err := cmd.StdoutPipe()
-	if err = cmp.Or(inErr, err); err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return fmt.Errorf("start %s: %w", d.name(i), err)
-	}
-	d.change(i, func(n *devNode) { n.process = cmd.Process })
-	d.children.Go(func() { // Runs until the node exits.
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if w := (banner{}); json.Unmarshal(lines.Bytes(), &w) == nil {
-				d.change(i, func(n *devNode) { n.banner = w })
-			} else {
-				d.storeCode(lines.Text())
-			}
-		}
-		_ = cmd.Wait() // The node's log contains the reason for the exit.
-		d.change(i, func(n *devNode) { *n = devNode{} })
-	})
-	return nil
-}
-
-// pollStatus updates each process's readiness and returns the cluster status, preferably as reported by a
-// ready node.
-func (d *devCluster) pollStatus(ctx context.Context) (s health.Status) {
-	s.Verdict = "No node is responding."
-	fromReady := false
-	for i := range len(d.nodes) {
-		ctx, cancel := context.WithTimeout(ctx, 4*devPoll)
-		admin := d.adminFlags(i)
-		ready := false
-		if admin.Addr != "" {
-			ready = isReady(ctx, admin.Addr)
-			if its := (health.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") &&
-				admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
-				s = its
-				fromReady = ready
-			}
-		}
-		cancel()
-		d.change(i, func(n *devNode) { n.ready = ready && n.process != nil })
-	}
-	return s
-}
-
-// isReady checks /readyz at an internal URL. It does not use AdminFlags, because a gateway has no data directory.
-func isReady(ctx context.Context, url string) bool {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", nil)
-	if err != nil {
-		return false
-	}
-	resp, err := http.DefaultClient.Do(req)
-	return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
-}
+func signInAddress(url string) string { return strings.Replace(url, "//127.0.0.1:", "//localhost:", 1) }
 
 // handleKeys refreshes the status table and handles key presses until the user quits.
-func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
+func (d *devScreen) handleKeys(ctx context.Context, keys <-chan byte) {
 	for ctx.Err() == nil {
-		s := d.pollStatus(ctx)
+		s := d.PollStatus(ctx)
 		d.show("", d.statusTable(s))
 		var key byte
 		select {
 		case key = <-keys:
-		case <-time.After(devPoll):
+		case <-time.After(devcluster.PollInterval):
 		}
 		if key == 'q' {
 			return
 		}
-		for i := range len(d.nodes) {
-			switch n, named := d.node(i), key == byte('1'+i); {
-			case n.process != nil && (named || key == 'k' && leads(s, d.name(i))):
-				_ = n.process.Kill() // The process may have just exited.
+		for i := range d.Len() {
+			switch n, named := d.Process(i), key == byte('1'+i); {
+			case n.OS != nil && (named || key == 'k' && leads(s, d.Name(i))):
+				_ = n.OS.Kill() // The process may have just exited.
 			case named:
-				if err := d.start(ctx, i); err != nil {
+				if err := d.Start(ctx, i); err != nil {
 					d.show(err.Error()+"\n", "")
 				}
 			}
@@ -304,55 +179,55 @@ func setColumn(s health.Status, name string) string {
 	return fmt.Sprintf("%-8s", label)
 }
 
-func (d *devCluster) statusTable(s health.Status) string {
+func (d *devScreen) statusTable(s health.Status) string {
 	p := paletteFor(d.out)
 	text := "\n"
-	width := len(d.name(len(d.nodes) - 1))
-	for i := range len(d.nodes) {
-		n := d.node(i)
+	width := len(d.Name(d.Len() - 1))
+	for i := range d.Len() {
+		n := d.Process(i)
 		state := "follower"
 		colour := green
 		more := ""
 		switch {
-		case n.process == nil:
+		case n.OS == nil:
 			state, colour = "down", magenta
-			if i < d.nodeCount && s.Spare > 0 {
+			if i < d.Nodes && s.Spare > 0 {
 				s.Verdict = "The other nodes have not detected the failure yet."
 			}
-		case !n.ready:
+		case !n.Ready:
 			state, colour = "waiting", yellow
-		case i >= d.nodeCount:
+		case i >= d.Nodes:
 			state = "ready"
-		case leads(s, d.name(i)):
+		case leads(s, d.Name(i)):
 			state = "leader"
 			colour = bold + ";" + green
 		}
 		for _, seen := range s.AllNodes() {
-			if seen.Name == d.name(i) && n.ready {
+			if seen.Name == d.Name(i) && n.Ready {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "kith console --addr "+strings.TrimPrefix(n.Internal, "http://")))
 			}
 		}
 		for _, seen := range s.Gateways {
-			if seen.Name == d.name(i) && n.ready {
+			if seen.Name == d.Name(i) && n.Ready {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "feed from "+seen.Feed))
 			}
 		}
-		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, d.name(i),
-			setColumn(s, d.name(i))+p.paint(colour, fmt.Sprintf("%-8s", state)), more)
+		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, d.Name(i),
+			setColumn(s, d.Name(i))+p.paint(colour, fmt.Sprintf("%-8s", state)), more)
 	}
 	leader := "the leader"
-	if d.nodeCount > devNodes {
+	if d.Nodes > devcluster.SetSize {
 		leader = "both leaders"
 	} else if s.Spare < 0 { // Replace the operator-oriented verdict with a simpler one.
 		s.Verdict = "No quorum. New messages are queued until a second node is running."
 	}
 	return text + "\n  " + s.Verdict + "\n\n" +
-		p.paint(cyan, fmt.Sprintf("  k: kill %s   1 to %d: kill or start that process   q: quit", leader, len(d.nodes))) +
+		p.paint(cyan, fmt.Sprintf("  k: kill %s   1 to %d: kill or start that process   q: quit", leader, d.Len())) +
 		"\n"
 }
 
 // show prints lines above the status table. A nonempty board replaces the table.
-func (d *devCluster) show(lines, board string) {
+func (d *devScreen) show(lines, board string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	board = cmp.Or(board, d.board)
@@ -386,3 +261,34 @@ func (c *DevCmd) runBehindProxy() error {
 	}}
 	return serve.Run()
 }
+
+// signInLinks registers and returns the demo users' sign-in links. The proxy serves them, so they survive
+// node restarts.
+func (d *devScreen) signInLinks(front *http.ServeMux, tenant string) (lines string) {
+	for _, user := range demoUsers {
+		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
+		front.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
+			token, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: "24h"}).issue(d.cfg, time.Now())
+			if err != nil {
+				http.Error(w, err.Error(), http.StatusInternalServerError)
+				return
+			}
+			http.Redirect(w, r, tokenMark+token, http.StatusSeeOther)
+		})
+		lines += fmt.Sprintf("  %s   %s\n", user, d.URL+path)
+	}
+	return lines
+}
+
+// checkSets validates --sets and --gateways.
+func (c *DevCmd) checkSets() error {
+	switch most := maxDevProcesses - c.nodeCount(); {
+	case c.Sets > maxDevSets || c.Sets > 1 && (c.Nodes != devcluster.SetSize || c.S3Server == ""):
+		return usage("--sets must be 1 or 2; two sets require --nodes 3 and --s3-server, or run make cluster SETS=2")
+	case c.Gateways > 0 && (c.Nodes != devcluster.SetSize || int(c.Gateways) > most):
+		return usage(fmt.Sprintf("--gateways requires --nodes 3, and must be at most %d", most))
+	}
+	return nil
+}
+
+func (c *DevCmd) nodeCount() int { return devcluster.SetSize * int(max(1, c.Sets)) }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/internal/demo/devcluster"
 	"kith.example/internal/server/servertest"
 )
 
@@ -65,7 +66,7 @@ func testDevNodes(t *testing.T, gateways string) {
 	}
 	must(t, dev.Process.Kill())
 	_ = dev.Wait() // It was killed.
-	for ; answers(leader); time.Sleep(devPoll) {
+	for ; answers(leader); time.Sleep(devcluster.PollInterval) {
 		must(t, ctx.Err())
 	}
 }

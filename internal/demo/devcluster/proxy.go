@@ -1,8 +1,7 @@
-package cli
+package devcluster
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 	"net"
 	"net/http"
@@ -18,9 +17,9 @@ import (
 // proxyTimeout is how long a request waits for a ready node. It allows for several leader elections.
 const proxyTimeout = 5 * time.Second
 
-// proxy returns a handler that distributes requests round-robin across the ready gateways, or across
+// Proxy returns a handler that distributes requests round-robin across the ready gateways, or across
 // the ready nodes if the cluster has no gateways.
-func (d *devCluster) proxy() *http.ServeMux {
+func (d *Cluster) Proxy() *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/", &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -51,19 +50,19 @@ func (d *devCluster) proxy() *http.ServeMux {
 	return mux
 }
 
-func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, error) {
+func (d *Cluster) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
 	defer cancel()
 	targets := d.nodes
-	if len(targets) > d.nodeCount {
-		targets = targets[d.nodeCount:]
+	if len(targets) > d.Nodes {
+		targets = targets[d.Nodes:]
 	}
-	for ; ctx.Err() == nil; time.Sleep(devPoll / 10) {
+	for ; ctx.Err() == nil; time.Sleep(PollInterval / 10) {
 		d.mu.Lock()
 		d.nextNode++
 		n := targets[d.nextNode%len(targets)]
 		d.mu.Unlock()
-		if n.ready {
+		if n.Ready {
 			if conn, err := new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(n.HTTP, "http://")); err == nil {
 				return conn, nil
 			}
@@ -72,32 +71,12 @@ func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, err
 	return nil, ctx.Err()
 }
 
-// signInLinks registers and returns the demo users' sign-in links. The proxy serves them, so they survive
-// node restarts.
-func (d *devCluster) signInLinks(front *http.ServeMux, tenant string) (lines string) {
-	for _, user := range demoUsers {
-		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
-		front.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
-			token, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: "24h"}).issue(d.cfg, time.Now())
-			if err != nil {
-				http.Error(w, err.Error(), http.StatusInternalServerError)
-				return
-			}
-			http.Redirect(w, r, tokenMark+token, http.StatusSeeOther)
-		})
-		lines += fmt.Sprintf("  %s   %s\n", user, d.url+path)
-	}
-	return lines
-}
-
 // maxCodes limits the sign-in codes that the proxy shows to about one screenful.
 const maxCodes = 20
 
-func (d *devCluster) storeCode(line string) {
+func (d *Cluster) storeCode(line string) {
 	d.mu.Lock()
 	d.codes = slices.Insert(d.codes[:min(len(d.codes), maxCodes-1)], 0, line)
 	d.mu.Unlock()
-	if onTerminal(d.out) { // Never write codes to a log.
-		d.show(line+"\n", "")
-	}
+	d.OnCode(line)
 }

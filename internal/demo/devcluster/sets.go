@@ -1,10 +1,9 @@
-package cli
+package devcluster
 
 import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -15,35 +14,18 @@ import (
 	"kith.example/gateway/adminapi"
 )
 
-const (
-	// maxDevSets leaves digit keys for three gateways.
-	maxDevSets = 2
-	// devSetupTimeout limits the waits for the S3 server and for the nodes of the second set.
-	devSetupTimeout = time.Minute
-)
+// setupTimeout limits the waits for the S3 server and for the nodes of the second set.
+const setupTimeout = time.Minute
 
-// checkSets validates --sets and --gateways.
-func (c *DevCmd) checkSets() error {
-	switch most := maxDevProcesses - c.nodeCount(); {
-	case c.Sets > maxDevSets || c.Sets > 1 && (c.Nodes != devNodes || c.S3Server == ""):
-		return usage("--sets must be 1 or 2; two sets require --nodes 3 and --s3-server, or run make cluster SETS=2")
-	case c.Gateways > 0 && (c.Nodes != devNodes || int(c.Gateways) > most):
-		return usage(fmt.Sprintf("--gateways requires --nodes 3, and must be at most %d", most))
-	}
-	return nil
-}
-
-func (c *DevCmd) nodeCount() int { return devNodes * int(max(1, c.Sets)) }
-
-// startS3 runs the versitygw program until ctx is done, and makes the nodes store their files in it.
-func (d *devCluster) startS3(ctx context.Context, program string) error {
+// StartS3 runs the versitygw program until ctx is done, and makes the nodes store their files in it.
+func (d *Cluster) StartS3(ctx context.Context, program string) error {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
 	address := free.Addr().String()
 	secret := rand.Text()
-	dir := filepath.Join(d.dir, "s3")
+	dir := filepath.Join(d.Dir, "s3")
 	buckets := filepath.Join(dir, "buckets")
 	attributes := filepath.Join(dir, "attributes")
 	secretFile := filepath.Join(dir, "secret")
@@ -66,28 +48,28 @@ func (d *devCluster) startS3(ctx context.Context, program string) error {
 }
 
 // split moves half of the shards to the nodes that did not become voters.
-func (d *devCluster) split(ctx context.Context) error {
-	healthy := func() bool { return health.IsHealthy(d.pollStatus(ctx), d.nodeCount, devNodes) }
+func (d *Cluster) split(ctx context.Context) error {
+	healthy := func() bool { return health.IsHealthy(d.PollStatus(ctx), d.Nodes, SetSize) }
 	if err := awaitSetup(ctx, healthy); err != nil {
 		return err
 	}
 	req := adminapi.ClusterRequest{Do: adminapi.ClusterSplit}
-	for _, n := range d.pollStatus(ctx).Nodes {
+	for _, n := range d.PollStatus(ctx).Nodes {
 		if n.Role == "learner" {
 			req.Onto = append(req.Onto, n.Name)
 		}
 	}
-	if err := (&ClusterFlags{AdminFlags: d.adminFlags(0)}).do(req, new(any)); err != nil {
+	if err := d.changeCluster(req, new(any)); err != nil {
 		return err
 	}
 	return awaitSetup(ctx, healthy)
 }
 
 func awaitSetup(ctx context.Context, done func() bool) error {
-	ctx, cancel := context.WithTimeout(ctx, devSetupTimeout)
+	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
 	for ctx.Err() == nil && !done() {
-		time.Sleep(devPoll)
+		time.Sleep(PollInterval)
 	}
 	return ctx.Err()
 }
