@@ -72,7 +72,7 @@ func checkGatewayHealth(ctx context.Context, address string) (all []doctor.Findi
 	}
 	const fix = "Run kith cluster on a node. Start the nodes that are down, and open their cluster.listen ports to this machine."
 	switch {
-	case checks["sets"] != "ok" && checks["sets"] != "": // An older gateway lacks this check.
+	case checks["sets"] != "ok":
 		all = append(all, doctor.Failed.Findingf("Some users and chats are unavailable: %s.", checks["sets"]).WithFix(fix))
 	case checks["cluster"] != "ok":
 		all = append(all, doctor.Failed.Findingf("The gateway is not ready: %s.", checks["cluster"]).WithFix(fix))

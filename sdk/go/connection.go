@@ -15,7 +15,6 @@ import (
 // The disconnect codes that need special handling. See docs/api.md.
 const (
 	closeTokenExpired = 3005
-	closeTooSlow      = 3502 // sent by older servers; terminal in the protocol, but a poor network can cause it
 	closeSignedOut    = 4502
 	closeRestricted   = 4503
 )
@@ -77,7 +76,7 @@ func (c *Client) stayConnected() {
 func disconnectError(err error) error {
 	closed, ok := errors.AsType[*transport.CloseError](err)
 	switch {
-	case !ok || closed.Code == closeTooSlow:
+	case !ok:
 		return err
 	case closed.Code == closeTokenExpired:
 		return &Error{Code: CodeUnauthorized, Reason: "token_expired", Message: closed.Reason, cause: closed}

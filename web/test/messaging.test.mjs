@@ -133,7 +133,7 @@ browserTest('a quote says what the message says now, and leads to it', async (fi
 });
 
 for (const [what, word, fail] of [
-  ['connection that was too slow', '"connect"', (socket) => socket.close({ code: 3502, reason: 'stale' })],
+  ['connection that was too slow', '"connect"', (socket) => socket.close({ code: 4013, reason: 'stale' })],
   [
     'sync that met a busy server',
     'Dialogs.Sync',

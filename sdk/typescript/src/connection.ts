@@ -47,12 +47,6 @@ const maxRequestBytes = 64 * 1024;
 /** How long to stay subscribed after a chat is closed, in ms. Users often reopen it. */
 const unsubscribeDelay = 30_000;
 
-/**
- * Disconnect code for a client that authenticated too slowly. Centrifuge treats it as terminal, but a busy
- * device or a poor network can cause it, so we reconnect.
- */
-const codeAuthTimeout = 3502;
-
 /** codeSignedOut is the disconnect code for a device that was signed out remotely. */
 export const codeSignedOut = 4502;
 
@@ -185,8 +179,7 @@ export function createConnection(ctx: Context) {
       disconnected: (d) => {
         deliver();
         connected.value = false;
-        if (d.code === codeAuthTimeout) client?.connect();
-        else closeCode.value ||= d.code;
+        closeCode.value ||= d.code;
       },
     };
     for (const [name, handler] of Object.entries(events)) client.on(name as keyof ClientEvents, handler as () => void);

@@ -4,9 +4,8 @@ import { KithError, type Problem } from '@kith/sdk';
 import { codeExpired, codeSignedOut, createCore, reasonExpired, revokedReasons } from '@kith/sdk/core';
 import { language, t, locale } from '../i18n/index.ts';
 import { pins } from '../store/encrypted.ts';
-import { autosave, save } from '../store/persist.ts';
+import { autosave, load, save } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
-import { loadOutbox } from '../store/upgrade.ts';
 import { nativeApp, serverOrigin } from './platform.ts';
 
 /** codeRestored is the close code for a session that a restore of the server has ended. The server does not send it. */
@@ -19,7 +18,7 @@ export const core = createCore({
   device: deviceInfo,
   getToken,
   storage: {
-    read: loadOutbox,
+    read: load,
     write: async (changes) => void (await Promise.all(changes.map((change) => save(...change)))),
   },
   autosave,

@@ -173,19 +173,3 @@ it('does not repeat what the server may have forgotten, unless it protects someb
     ['Consents.Withdraw', 'Groups.Remove', 'Privacy.Unblock'].map((method) => `undone:lost ${method}`),
   );
 });
-
-it('restores an outbox in the format from before the SDK', async () => {
-  kept.clear();
-  [outbox.value, connected.value] = [[], false];
-  const legacy = [{ since: 0, held: true }, { left: 5 }, { refused: 'no' }, { refused: 'maybe', doubtful: true }];
-  for (const [at, fields] of legacy.entries())
-    kept.set(`outbox:${at}`, { id: `${at}`, method: 'Messages.Send', request: {}, at, ...fields });
-  await restore();
-  expect(outbox.value).toMatchObject([
-    { afterSeq: 0, held: true },
-    { sentAt: 5 },
-    { error: { message: 'no' } },
-    { error: { code: 'expired', message: 'maybe' } },
-  ]);
-  expect([...kept.values()]).toEqual(outbox.value);
-});

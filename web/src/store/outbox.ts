@@ -14,9 +14,8 @@ import {
 import { signal } from '@preact/signals';
 import { core } from '../api/core.ts';
 import { perConversation } from './per-conversation.ts';
-import { save } from './persist.ts';
+import { load, save } from './persist.ts';
 import { serverNow } from './time.ts';
-import { loadOutbox } from './upgrade.ts';
 
 export { isProtective, laneOf, makesMessage, uploading, type OutboxItem, type PendingFile } from '@kith/sdk/core';
 export const { items: outbox, resume: flush, markFailed, replace } = core.outbox;
@@ -61,7 +60,7 @@ function withTimer(s: OutboxItem): OutboxItem {
 export async function restore() {
   // The read can be slow. An item that is sent or discarded meanwhile must not be queued again.
   const queued = new Set(outbox.peek().map((item) => item.id));
-  const stored = await loadOutbox('outbox:');
+  const stored = await load<OutboxItem>('outbox:');
   add([...stored.values()].filter((item) => !queued.has(item.id)));
 }
 
@@ -180,7 +179,7 @@ policy.beforeSend = (item) => {
  * from storage, it returns the enqueue time as a lower bound.
  */
 async function firstSentInAnyTab({ id, at }: OutboxItem) {
-  const [stored] = (await loadOutbox(`outbox:${id}`)).values();
+  const [stored] = (await load<OutboxItem>(`outbox:${id}`)).values();
   return { sentAt: stored ? (stored.sentAt ?? serverNow()) : serverNow(at) };
 }
 

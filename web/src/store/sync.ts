@@ -5,13 +5,11 @@ import type { MessageSent } from '@kith/sdk/types';
 import { core } from '../api/core.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import { closeCode, codeSignedOut, disconnect } from '../api/socket.ts';
-import type { Dialog } from './dialog.ts';
 import { hasEngineStore, isEncrypted } from './encrypted.ts';
 import { announceRemoval, droppedCount, restore, type OutboxItem } from './outbox.ts';
 import { contentOf } from './pending-messages.ts';
 import { openDatabase, electWriter, load } from './persist.ts';
 import { dialog, log, me } from './state.ts';
-import { upgradeDialog } from './upgrade.ts';
 
 export { pageSize, type DetachedLog, type SyncEvent } from '@kith/sdk/core';
 export const { catchingUp, hasSynced, invalidate, onEvent, scheduleSync, trackConversation, watchConversation } =
@@ -40,7 +38,6 @@ export async function startSync(session: Session) {
     disconnect();
   };
   const cache = await load<unknown>('');
-  cache.set('dialogs', (cache.get('dialogs') as Dialog[] | undefined)?.map(upgradeDialog));
   core.sync.load(cache);
   droppedCount.value = (cache.get('warned') as number | undefined) ?? 0;
   await restore();

@@ -7,7 +7,7 @@ import { auth, httpCall, throwTranslated } from '../../api/http.ts';
 import { call, KithError } from '../../api/socket.ts';
 import { randomId } from '../../api/session.ts';
 import { engine } from '../../store/encryption.ts';
-import { loadOutbox } from '../../store/upgrade.ts';
+import { load } from '../../store/persist.ts';
 import { replace, type PendingFile, type OutboxItem } from '../../store/outbox.ts';
 import { cacheFile } from './cache.ts';
 import { encryptedPrefix, isEncryptedFile } from '../../store/message-content.ts';
@@ -19,7 +19,7 @@ import { serverUrl } from '../../api/platform.ts';
 /** uploadAll starts uploading the first pending item of each batch. */
 export const uploadAll = createUploader(core, {
   async reload(id) {
-    for (const stored of (await loadOutbox(`outbox:${id}`)).values()) void replace(stored);
+    for (const stored of (await load<OutboxItem>(`outbox:${id}`)).values()) void replace(stored);
   },
   async step(s, i, { signal, onProgress }) {
     try {
