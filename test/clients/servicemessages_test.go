@@ -14,6 +14,9 @@ import (
 
 var noticeUsers = flag.Int("notice-users", 600, "the number of recipients in TestServiceMessages_SurviveKill")
 
+// maxDeliveries limits the attempts to kill the server during a delivery.
+const maxDeliveries = 5
+
 func TestServiceMessages_SurviveKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -31,19 +34,25 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 	})
 
 	began := time.Now()
-	sent, err := s.post(key, "ServiceMessages.Send", object{
-		"category": "SECURITY",
-		"audience": object{"everyone": true},
-		"title":    "Notice",
-		"text":     "Read me.",
-	}, asJSON)
-	must(t, err)
-	progress := object{}
-	for progress.number(t, "recipients") < uint64(users/4) {
-		progress = s.awaitBatch(t, key, sent, progress)
-	}
-	if progress["state"] == "DONE" {
-		t.Skip("the delivery finished before the server could be killed")
+	var sent, progress object
+	messages := 0
+	for progress == nil || progress["state"] == "DONE" { // If a delivery ends between two polls, interrupt the next one.
+		if messages == maxDeliveries {
+			t.Fatalf("%d deliveries finished before the server could be killed", messages)
+		}
+		var err error
+		sent, err = s.post(key, "ServiceMessages.Send", object{
+			"category": "SECURITY",
+			"audience": object{"everyone": true},
+			"title":    "Notice",
+			"text":     "Read me.",
+		}, asJSON)
+		must(t, err)
+		messages++
+		progress = object{}
+		for progress.number(t, "recipients") < uint64(users/4) {
+			progress = s.awaitBatch(t, key, sent, progress)
+		}
 	}
 	must(t, s.kill())
 	t.Logf("killed the server after %v recipients", progress["recipients"])
@@ -64,8 +73,8 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 	}
 	forEachUser(t, users, func(id string) error {
 		list, err := s.postBytes(key, "Dialogs.List", []byte("{}"), asJSON, http.Header{"Kith-User": {id}})
-		if all := list.list("dialogs"); err == nil && (len(all) != 1 || fmt.Sprint(all[0].at("state", "unread")) != "1") {
-			return fmt.Errorf("dialogs = %v, want one with one unread message", all)
+		if all := list.list("dialogs"); err == nil && (len(all) != 1 || fmt.Sprint(all[0].at("state", "unread")) != fmt.Sprint(messages)) {
+			return fmt.Errorf("dialogs = %v, want one with %d unread messages", all, messages)
 		}
 		return err
 	})

@@ -49,7 +49,7 @@ var routeExemptions = map[string]string{
 // The test fails for a new HTTP route until the route refuses an account over budget, or has a named exemption.
 func TestBudget_CoversEveryRoute(t *testing.T) {
 	t.Parallel()
-	skipBeforeMidnight(t)
+	startAtNoon(t)
 	fx := newAssistantFixture(t, fakemodel.New(), smallBudget, "assistants.ask.embedding_model=small")
 	ann := fx.clientFor(t, "ann")
 	sendUntilRefused(t, ann, fx.OpenDirect(t).String(), 6)
@@ -93,7 +93,7 @@ func isExemptRoute(method string, route httpapi.Route) bool {
 
 func TestBudget_AcceptedUploadsFinishButCannotGrow(t *testing.T) {
 	t.Parallel()
-	skipBeforeMidnight(t)
+	startAtNoon(t)
 	s := startServer(t, t.TempDir(), smallBudget)
 	ann := s.clientFor(t, "ann")
 	content := []byte(strings.Repeat("x", 100))

@@ -3,6 +3,7 @@ package server_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"image/jpeg"
 	"io"
@@ -124,14 +125,25 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 		c.end()
 		c.who.request("GET", video.path(), nil).Want(t, c.status, "")
 		nobody.request("GET", link, nil).Want(t, c.status, "")
-		time.Sleep(time.Second) // A download must end within one second.
-		n, err := io.Copy(io.Discard, running.Body)
+		n, err := readSlowly(running.Body)
 		must(t, running.Body.Close())
-		if err == nil {
+		if errors.Is(err, io.EOF) {
 			t.Errorf("before a %d, a running download got all %d bytes", c.status, n)
 		}
 	}
 	s.awaitFileCount(t, 0) // The file is deleted with the last message that refers to it.
+}
+
+// readSlowly reads until the first error, at no more than 32 MiB per second. The server checks access only while it sends,
+// and a download of 48 MiB must end within one second.
+func readSlowly(r io.Reader) (total int64, err error) {
+	const chunkBytes = 1 << 20
+	for pace := time.Tick(time.Second / 32); err == nil; <-pace {
+		var n int64
+		n, err = io.CopyN(io.Discard, r, chunkBytes)
+		total += n
+	}
+	return total, err
 }
 
 func TestDownloads_DoNotDelayShutdown(t *testing.T) {

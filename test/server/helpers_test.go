@@ -261,6 +261,12 @@ func startServerLater(t *testing.T, dir string, by time.Duration, set ...string)
 	return s
 }
 
+// startAtNoon sets the clock of the test's servers to the next noon in UTC, so that no daily budget resets during the test.
+func startAtNoon(t *testing.T) {
+	noon := time.Now().Truncate(24 * time.Hour).Add(36 * time.Hour)
+	servertest.UseClock(t, laterClock{host.SystemClock(), time.Until(noon) % (24 * time.Hour)})
+}
+
 // laterClock advances the uptime together with the wall clock, so that a server trusts the new time at once.
 type laterClock struct {
 	host.Clock

@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"kith.example/actors/host"
 	"kith.example/gateway/socket"
 	"kith.example/internal/config"
 	"kith.example/internal/server"
@@ -72,7 +74,19 @@ func Config(t testing.TB, dir string, set ...string) config.Config {
 	}
 	c, err := config.Load(Flags(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
 	must(t, err)
+	if clock, ok := clocks.Load(t); ok {
+		c.Clock = clock.(host.Clock)
+	}
 	return c
+}
+
+// clocks maps a test to the clock that it passed to UseClock.
+var clocks sync.Map
+
+// UseClock makes Config set the clock of all servers that t starts from now on. It does not apply to subtests.
+func UseClock(t testing.TB, clock host.Clock) {
+	clocks.Store(t, clock)
+	t.Cleanup(func() { clocks.Delete(t) })
 }
 
 // Flags returns the flags of a small server that listens on free loopback ports.

@@ -92,11 +92,14 @@ func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
 
 func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, Config{}, nil).worker
+	fx := newFixture(t, Config{}, nil)
+	w := fx.worker
 	tenant := w.tenant(1)
+	var senders []*sender
 	got := make(chan string, maxUnproven+1)
 	try := func(user, service string) {
 		s := &sender{deviceKey: deviceKey{user: user}, tenant: tenant}
+		senders = append(senders, s)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.enter(s, poolKey{provider: pb.PushAddress_WEB_PUSH, service: service})
@@ -111,7 +114,9 @@ func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 	for range maxUnprovenPerUser {
 		<-got
 	}
-	time.Sleep(50 * time.Millisecond) // Give eve's other senders time to exceed the limit.
+	fx.until("all of eve's senders have asked for their share", func() bool {
+		return !slices.ContainsFunc(senders, func(s *sender) bool { return len(s.pool.slots) == 0 })
+	})
 	try("ann", "small.example")
 	if <-got != "ann" {
 		t.Error("eve has got more than their share")
