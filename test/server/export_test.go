@@ -85,7 +85,7 @@ func TestExport_ByOperator(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var log bytes.Buffer
-	s.Log = slog.New(slog.NewTextHandler(&log, nil))
+	s.Operator.Log = slog.New(slog.NewTextHandler(&log, nil))
 	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
 	path := filepath.Join(t.TempDir(), "ann.zip")
 	command := cli.ExportCmd{AdminFlags: s.adminFlags(), User: "ann", Path: path, Language: "ru"}
