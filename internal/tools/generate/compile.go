@@ -56,7 +56,7 @@ func findSources(root string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("look for .proto files: %w", err)
 	}
-	sources = slices.DeleteFunc(sources, func(s string) bool { 
+	sources = slices.DeleteFunc(sources, func(s string) bool {
 		return strings.HasPrefix(s, "sdk/") || isPublicProto(s) || slices.Contains(clusterProtos, s)
 	})
 	if len(sources) == 0 {

@@ -99,7 +99,7 @@ func runVT(gen *protogen.Plugin) error {
 	if err != nil {
 		return err
 	}
-	cold := map[string]bool{} // by path
+	cold := map[string]bool{}     // by path
 	for _, f := range gen.Files { // A file comes after its imports.
 		hot, err := options.value(f.Desc, hotOption)
 		if err != nil {
