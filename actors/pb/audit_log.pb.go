@@ -1111,7 +1111,7 @@ type AuditEntry struct {
 	Actor         uint64                 `protobuf:"varint,4,opt,name=actor,proto3" json:"actor,omitempty"`                             // For a user, their number.
 	ActorName     string                 `protobuf:"bytes,5,opt,name=actor_name,json=actorName,proto3" json:"actor_name,omitempty"`     // The name of the server key, or the operator's OS account.
 	Role          StaffMember_Role       `protobuf:"varint,6,opt,name=role,proto3,enum=kith.v1.StaffMember_Role" json:"role,omitempty"` // The role in which a user acted.
-	Action        string                 `protobuf:"bytes,7,opt,name=action,proto3" json:"action,omitempty"`                            // Such as "case.read". The staff guide lists the actions.
+	Action        string                 `protobuf:"bytes,7,opt,name=action,proto3" json:"action,omitempty"`                            // Such as "case.read". Audit.List lists the actions.
 	CaseId        uint64                 `protobuf:"varint,8,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	Subject       uint64                 `protobuf:"varint,9,opt,name=subject,proto3" json:"subject,omitempty"`                             // The number of the user that the action concerns, or 0.
 	Detail        string                 `protobuf:"bytes,10,opt,name=detail,proto3" json:"detail,omitempty"`                               // Such as the new roles, the name of a key, or an operator's reason.

@@ -630,7 +630,7 @@ func (x *PeerEvent) GetStub() bool {
 // A PeerEntry is an entry in the replicated log. It holds one commit's writes, replies and events.
 type PeerEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See actors/cluster/entry.go.
+	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See actors/cluster/replica/entry.go.
 	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`       // Zero if no Step wrote anything.
 	Written       []uint64               `protobuf:"fixed64,3,rep,packed,name=written,proto3" json:"written,omitempty"` // The numbers of the entities whose rows have changed.
 	Journaled     bool                   `protobuf:"varint,4,opt,name=journaled,proto3" json:"journaled,omitempty"`

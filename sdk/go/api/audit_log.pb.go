@@ -453,7 +453,7 @@ type AuditEntry struct {
 	ActorName string `protobuf:"bytes,5,opt,name=actor_name,json=actorName,proto3" json:"actor_name,omitempty"`
 	// The role in which a user acted.
 	Role StaffMember_Role `protobuf:"varint,6,opt,name=role,proto3,enum=kith.api.v1.StaffMember_Role" json:"role,omitempty"`
-	// Such as "case.read". The staff guide lists the actions.
+	// Such as "case.read". Audit.List lists the actions.
 	Action string `protobuf:"bytes,7,opt,name=action,proto3" json:"action,omitempty"`
 	CaseId uint64 `protobuf:"varint,8,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	// The number of the user that the action concerns, or 0.

@@ -13293,7 +13293,7 @@ export interface AuditEntry {
   actor_name?: string;
   /** The role in which a user acted. */
   role?: StaffMemberRole;
-  /** Such as "case.read". The staff guide lists the actions. */
+  /** Such as "case.read". Audit.List lists the actions. */
   action?: string;
   case_id?: number;
   /** The number of the user that the action concerns, or 0. */

@@ -23,7 +23,7 @@ import { Slot } from '../../ui/slot.tsx';
 import { dropMark } from '../../api/http.ts';
 import { keepAllDrafts } from '../../store/unsent-drafts.ts';
 import { route } from '../../route.ts';
-import { ResetAccess } from './reset-a-password.tsx';
+import { ResetAccess } from './reset-access.tsx';
 
 const required = () => import('../legal/onboarding.tsx');
 
