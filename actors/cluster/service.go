@@ -90,7 +90,7 @@ func (s service) Tunnel(stream clusterpb.Cluster_TunnelServer) error {
 
 // Invoke implements clusterpb.ClusterServer.
 func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
-	return s.handlers.Invoke(s.contract(), req)
+	return s.handlers.Invoke(req)
 }
 
 // PutObject implements clusterpb.ClusterServer.

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"kith.example/actors/cluster/clusterpb"
 )
@@ -69,21 +67,19 @@ var procedureNames = map[string]string{
 	"UploadBackup":          "backup_upload",
 }
 
-// callByContract uses the protocol of the caller's contract. The receiver can be in another contract, because each node
-// and each replica set reaches it at its own time. It then rejects the call without running it, and gets the other protocol.
+// callByContract uses the protocol of the caller's contract. A node in another replica set can be too old for the
+// Control service. It then rejects the call without running it, and gets JSON.
 func (m Method[Req, Resp]) callByContract(ctx context.Context, c caller, q Req) (Resp, error) {
 	if procedureNames[m.name] == "" {
 		return m.call(ctx, c, q)
 	}
-	first, second := m.call, m.callJSON
-	if c.Contract() < protobufContract {
-		first, second = second, first
+	if c.Contract() >= protobufContract {
+		a, err := m.call(ctx, c, q)
+		if err != errUnknownMethod {
+			return a, err
+		}
 	}
-	a, err := first(ctx, c, q)
-	if err == errUnknownMethod {
-		return second(ctx, c, q)
-	}
-	return a, err
+	return m.callJSON(ctx, c, q)
 }
 
 func (m Method[Req, Resp]) callJSON(ctx context.Context, conn grpc.ClientConnInterface, q Req) (a Resp, err error) {
@@ -110,11 +106,9 @@ func (m Method[Req, Resp]) handleJSON(h *Handlers, do func(Req) (Resp, error)) {
 	}
 }
 
-// Invoke answers Cluster.Invoke on a node whose replica set has the given contract.
-func (h *Handlers) Invoke(contract uint32, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
-	if contract >= protobufContract {
-		return nil, status.Error(codes.Unimplemented, "JSON procedures ended with contract 1")
-	}
+// Invoke answers Cluster.Invoke under any contract, because a replica set that was down can still have contract 1, and
+// its recovery asks the other sets.
+func (h *Handlers) Invoke(req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
 	do, ok := h.byProcedure.Load(req.Procedure)
 	if !ok {
 		return nil, ErrClusterNotUpgraded.With(req.Procedure)

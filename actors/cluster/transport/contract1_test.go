@@ -19,25 +19,22 @@ import (
 type contractNode struct {
 	clusterpb.UnimplementedClusterServer
 	handlers Handlers
-	contract uint32
 }
 
 func (n *contractNode) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
-	return n.handlers.Invoke(n.contract, req)
+	return n.handlers.Invoke(req)
 }
 
 func TestMethod_RunsOnceUnderAnyTwoContracts(t *testing.T) {
 	for name, test := range map[string]struct {
-		caller, node uint32
-		released     bool // the node has no Control service
-		want         string
+		contract uint32 // the caller's
+		released bool   // the node has no Control service
+		want     string
 	}{
-		"released node":              {caller: 1, node: 1, released: true, want: "[Invoke]"},
-		"during the upgrade":         {caller: 1, node: 1, want: "[Invoke]"},
-		"lagging caller":             {caller: 1, node: 2, want: "[Invoke Settled]"},
-		"lagging node":               {caller: 2, node: 1, want: "[Settled]"},
-		"released node in other set": {caller: 2, node: 1, released: true, want: "[Invoke]"},
-		"after the upgrade":          {caller: 2, node: 2, want: "[Settled]"},
+		"released node":              {contract: 1, released: true, want: "[Invoke]"},
+		"during the upgrade":         {contract: 1, want: "[Invoke]"},
+		"released node in other set": {contract: 2, released: true, want: "[Invoke]"},
+		"after the upgrade":          {contract: 2, want: "[Settled]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			client, err := NewClient(make([]byte, ed25519.SeedSize))
@@ -45,7 +42,7 @@ func TestMethod_RunsOnceUnderAnyTwoContracts(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer client.Close()
-			client.Contract = func() uint32 { return test.caller }
+			client.Contract = func() uint32 { return test.contract }
 
 			var mu sync.Mutex
 			var arrived []string
@@ -56,7 +53,7 @@ func TestMethod_RunsOnceUnderAnyTwoContracts(t *testing.T) {
 				arrived = append(arrived, path.Base(method))
 				return nil
 			})
-			node := &contractNode{contract: test.node}
+			node := &contractNode{}
 			method := NewMethod(clusterpb.ControlClient.Settled, EmptyCodec, BoolCodec)
 			method.Handle(&node.handlers, func(struct{}) (bool, error) { return runs.Add(1) == 1, nil })
 			clusterpb.RegisterClusterServer(server, node)
