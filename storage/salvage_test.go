@@ -343,7 +343,7 @@ func TestFault_LogCreationErrorIsHiddenFromPebble(t *testing.T) {
 		for i := 0; d.Commit(numbered(i)) == nil; i++ {
 		}
 	}()
-	waits := regexp.MustCompile(`\[select \(no cases\)\]:\nkith/storage\.\(\*DB\)\.failLogCreation`)
+	waits := regexp.MustCompile(`\[select \(no cases\)\]:\n.*/storage\.\(\*DB\)\.failLogCreation`)
 	for stacks := make([]byte, 1<<20); !waits.Match(stacks[:runtime.Stack(stacks, true)]); {
 		runtime.Gosched()
 	}
