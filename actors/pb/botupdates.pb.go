@@ -288,8 +288,10 @@ type PollBotUpdatesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	PollId uint64                 `protobuf:"varint,1,opt,name=poll_id,json=pollId,proto3" json:"poll_id,omitempty"` // A random number that identifies the getUpdates request.
 	// A positive offset confirms the updates with lower IDs. An offset of -N confirms all but the last N.
-	Offset        int64           `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
-	Allowed       *BotUpdateTypes `protobuf:"bytes,3,opt,name=allowed,proto3" json:"allowed,omitempty"` // If absent, the setting does not change.
+	Offset  int64           `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Allowed *BotUpdateTypes `protobuf:"bytes,3,opt,name=allowed,proto3" json:"allowed,omitempty"` // If absent, the setting does not change.
+	// Whether the caller reports `given_through` to Confirm. Nodes of contract 1 do not, so their offsets are not checked.
+	ReportsGiven  bool `protobuf:"varint,4,opt,name=reports_given,json=reportsGiven,proto3" json:"reports_given,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -343,6 +345,13 @@ func (x *PollBotUpdatesRequest) GetAllowed() *BotUpdateTypes {
 		return x.Allowed
 	}
 	return nil
+}
+
+func (x *PollBotUpdatesRequest) GetReportsGiven() bool {
+	if x != nil {
+		return x.ReportsGiven
+	}
+	return false
 }
 
 type PollBotUpdatesResponse struct {
@@ -528,6 +537,7 @@ func (x *ReadBotUpdatesResponse) GetWebhook() *BotWebhook {
 type ConfirmBotUpdatesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
+	GivenThrough  uint64                 `protobuf:"varint,2,opt,name=given_through,json=givenThrough,proto3" json:"given_through,omitempty"` // The last update that a poll is about to return. See BotQueue.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -567,6 +577,13 @@ func (x *ConfirmBotUpdatesRequest) GetIds() []uint64 {
 		return x.Ids
 	}
 	return nil
+}
+
+func (x *ConfirmBotUpdatesRequest) GetGivenThrough() uint64 {
+	if x != nil {
+		return x.GivenThrough
+	}
+	return 0
 }
 
 type ConfirmBotUpdatesResponse struct {
@@ -1031,13 +1048,17 @@ type BotQueue struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	LastId uint64                 `protobuf:"varint,1,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"` // The ID of the latest update.
 	// All updates up to this ID have been removed. Scans start after it, to skip the store's tombstones.
-	RemovedThrough uint64   `protobuf:"varint,2,opt,name=removed_through,json=removedThrough,proto3" json:"removed_through,omitempty"`
-	Pending        uint32   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`                   // The number of BotUpdate rows.
-	Allowed        []string `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                    // See BotUpdateTypes.
-	TimerSet       bool     `protobuf:"varint,5,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"` // Whether Maintain is scheduled.
-	Incarnation    uint64   `protobuf:"fixed64,6,opt,name=incarnation,proto3" json:"incarnation,omitempty"`          // The incarnation of the store that assigned last_id.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	RemovedThrough  uint64   `protobuf:"varint,2,opt,name=removed_through,json=removedThrough,proto3" json:"removed_through,omitempty"`
+	Pending         uint32   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`                                         // The number of BotUpdate rows.
+	Allowed         []string `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                                          // See BotUpdateTypes.
+	TimerSet        bool     `protobuf:"varint,5,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"`                       // Whether Maintain is scheduled.
+	Incarnation     uint64   `protobuf:"fixed64,6,opt,name=incarnation,proto3" json:"incarnation,omitempty"`                                // The incarnation of the store that assigned last_id.
+	PollIncarnation uint64   `protobuf:"fixed64,7,opt,name=poll_incarnation,json=pollIncarnation,proto3" json:"poll_incarnation,omitempty"` // The incarnation of the store at the last poll.
+	// Whether the bot's offset may predate poll_incarnation. It then confirms updates only up to given_through.
+	OffsetUnverified bool   `protobuf:"varint,8,opt,name=offset_unverified,json=offsetUnverified,proto3" json:"offset_unverified,omitempty"`
+	GivenThrough     uint64 `protobuf:"varint,9,opt,name=given_through,json=givenThrough,proto3" json:"given_through,omitempty"` // The last update that a poll has returned while the offset was unverified.
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *BotQueue) Reset() {
@@ -1108,6 +1129,27 @@ func (x *BotQueue) GetTimerSet() bool {
 func (x *BotQueue) GetIncarnation() uint64 {
 	if x != nil {
 		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *BotQueue) GetPollIncarnation() uint64 {
+	if x != nil {
+		return x.PollIncarnation
+	}
+	return 0
+}
+
+func (x *BotQueue) GetOffsetUnverified() bool {
+	if x != nil {
+		return x.OffsetUnverified
+	}
+	return false
+}
+
+func (x *BotQueue) GetGivenThrough() uint64 {
+	if x != nil {
+		return x.GivenThrough
 	}
 	return 0
 }
@@ -1348,11 +1390,12 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"H\n" +
 	"\x18EnqueueBotUpdatesRequest\x12,\n" +
 	"\aupdates\x18\x01 \x03(\v2\x12.kith.v1.BotUpdateR\aupdates\"\x1b\n" +
-	"\x19EnqueueBotUpdatesResponse\"{\n" +
+	"\x19EnqueueBotUpdatesResponse\"\xa0\x01\n" +
 	"\x15PollBotUpdatesRequest\x12\x17\n" +
 	"\apoll_id\x18\x01 \x01(\x04R\x06pollId\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x121\n" +
-	"\aallowed\x18\x03 \x01(\v2\x17.kith.v1.BotUpdateTypesR\aallowed\"d\n" +
+	"\aallowed\x18\x03 \x01(\v2\x17.kith.v1.BotUpdateTypesR\aallowed\x12#\n" +
+	"\rreports_given\x18\x04 \x01(\bR\freportsGiven\"d\n" +
 	"\x16PollBotUpdatesResponse\x12\x18\n" +
 	"\apending\x18\x01 \x01(\rR\apending\x12\x1c\n" +
 	"\tconfirmed\x18\x03 \x01(\rR\tconfirmed\x12\x12\n" +
@@ -1366,9 +1409,10 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\x16ReadBotUpdatesResponse\x12,\n" +
 	"\aupdates\x18\x01 \x03(\v2\x12.kith.v1.BotUpdateR\aupdates\x12'\n" +
 	"\x05queue\x18\x02 \x01(\v2\x11.kith.v1.BotQueueR\x05queue\x12-\n" +
-	"\awebhook\x18\x03 \x01(\v2\x13.kith.v1.BotWebhookR\awebhook\",\n" +
+	"\awebhook\x18\x03 \x01(\v2\x13.kith.v1.BotWebhookR\awebhook\"Q\n" +
 	"\x18ConfirmBotUpdatesRequest\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\x04R\x03ids\"\x1b\n" +
+	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12#\n" +
+	"\rgiven_through\x18\x02 \x01(\x04R\fgivenThrough\"\x1b\n" +
 	"\x19ConfirmBotUpdatesResponse\"\x9b\x01\n" +
 	"\x14SetBotWebhookRequest\x12-\n" +
 	"\awebhook\x18\x01 \x01(\v2\x13.kith.v1.BotWebhookR\awebhook\x121\n" +
@@ -1386,14 +1430,17 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\apoll_id\x18\x01 \x01(\x04R\x06pollId:\v\x92\xb5\x18\a\b\x99\t\x10\x03\x18\x01\" \n" +
 	"\x11BotWebhookChanged:\v\x92\xb5\x18\a\b\x9a\t\x10\x03\x18\x01\"T\n" +
 	"\x19BotPaymentUpdateConfirmed\x12*\n" +
-	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xeb\x01\n" +
+	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xe8\x02\n" +
 	"\bBotQueue\x12\x17\n" +
 	"\alast_id\x18\x01 \x01(\x04R\x06lastId\x12'\n" +
 	"\x0fremoved_through\x18\x02 \x01(\x04R\x0eremovedThrough\x12\x18\n" +
 	"\apending\x18\x03 \x01(\rR\apending\x12\x18\n" +
 	"\aallowed\x18\x04 \x03(\tR\aallowed\x12\x1b\n" +
 	"\ttimer_set\x18\x05 \x01(\bR\btimerSet\x12 \n" +
-	"\vincarnation\x18\x06 \x01(\x06R\vincarnation:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
+	"\vincarnation\x18\x06 \x01(\x06R\vincarnation\x12)\n" +
+	"\x10poll_incarnation\x18\a \x01(\x06R\x0fpollIncarnation\x12+\n" +
+	"\x11offset_unverified\x18\b \x01(\bR\x10offsetUnverified\x12#\n" +
+	"\rgiven_through\x18\t \x01(\x04R\fgivenThrough:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
 	"\n" +
 	"BotWebhook\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12!\n" +

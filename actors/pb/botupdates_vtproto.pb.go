@@ -88,6 +88,7 @@ func (m *PollBotUpdatesRequest) CloneVT() *PollBotUpdatesRequest {
 	r.PollId = m.PollId
 	r.Offset = m.Offset
 	r.Allowed = m.Allowed.CloneVT()
+	r.ReportsGiven = m.ReportsGiven
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -171,6 +172,7 @@ func (m *ConfirmBotUpdatesRequest) CloneVT() *ConfirmBotUpdatesRequest {
 		return (*ConfirmBotUpdatesRequest)(nil)
 	}
 	r := new(ConfirmBotUpdatesRequest)
+	r.GivenThrough = m.GivenThrough
 	if rhs := m.Ids; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -380,6 +382,9 @@ func (m *BotQueue) CloneVT() *BotQueue {
 	r.Pending = m.Pending
 	r.TimerSet = m.TimerSet
 	r.Incarnation = m.Incarnation
+	r.PollIncarnation = m.PollIncarnation
+	r.OffsetUnverified = m.OffsetUnverified
+	r.GivenThrough = m.GivenThrough
 	if rhs := m.Allowed; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -604,6 +609,16 @@ func (m *PollBotUpdatesRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ReportsGiven {
+		i--
+		if m.ReportsGiven {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
 	}
 	if m.Allowed != nil {
 		size, err := m.Allowed.MarshalToSizedBufferVT(dAtA[:i])
@@ -843,6 +858,11 @@ func (m *ConfirmBotUpdatesRequest) MarshalToSizedBufferVT(dAtA []byte) (int, err
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.GivenThrough != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.GivenThrough))
+		i--
+		dAtA[i] = 0x10
 	}
 	if len(m.Ids) > 0 {
 		var pksize2 int
@@ -1322,6 +1342,27 @@ func (m *BotQueue) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.GivenThrough != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.GivenThrough))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.OffsetUnverified {
+		i--
+		if m.OffsetUnverified {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.PollIncarnation != 0 {
+		i -= 8
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.PollIncarnation))
+		i--
+		dAtA[i] = 0x39
+	}
 	if m.Incarnation != 0 {
 		i -= 8
 		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Incarnation))
@@ -1632,6 +1673,9 @@ func (m *PollBotUpdatesRequest) SizeVT() (n int) {
 		l = m.Allowed.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.ReportsGiven {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1714,6 +1758,9 @@ func (m *ConfirmBotUpdatesRequest) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if m.GivenThrough != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.GivenThrough))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1880,6 +1927,15 @@ func (m *BotQueue) SizeVT() (n int) {
 	}
 	if m.Incarnation != 0 {
 		n += 9
+	}
+	if m.PollIncarnation != 0 {
+		n += 9
+	}
+	if m.OffsetUnverified {
+		n += 2
+	}
+	if m.GivenThrough != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.GivenThrough))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2330,6 +2386,26 @@ func (m *PollBotUpdatesRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ReportsGiven", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ReportsGiven = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -2920,6 +2996,25 @@ func (m *ConfirmBotUpdatesRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) erro
 				}
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Ids", wireType)
+			}
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field GivenThrough", wireType)
+			}
+			m.GivenThrough = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.GivenThrough |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
 			}
 		default:
 			iNdEx = preIndex
@@ -3947,6 +4042,55 @@ func (m *BotQueue) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			m.Incarnation = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
+		case 7:
+			if wireType != 1 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PollIncarnation", wireType)
+			}
+			m.PollIncarnation = 0
+			if (iNdEx + 8) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.PollIncarnation = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			iNdEx += 8
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OffsetUnverified", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OffsetUnverified = bool(v != 0)
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field GivenThrough", wireType)
+			}
+			m.GivenThrough = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.GivenThrough |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -51,6 +51,36 @@ func TestBotUpdates_OffsetFromBeforeRestoreKeepsNewUpdates(t *testing.T) {
 	}
 }
 
+func TestBotUpdates_OffsetFromBeforeRestoreConfirmsOnlyGivenUpdates(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	call := newBotQueue(t, s)
+	wantPending := func(offset int64, want uint32) {
+		t.Helper()
+		got := call("Poll", &pb.PollBotUpdatesRequest{Offset: offset, ReportsGiven: true}).Reply.(*pb.PollBotUpdatesResponse)
+		if got.Pending != want {
+			t.Errorf("%d updates are pending after offset %d, want %d", got.Pending, offset, want)
+		}
+	}
+	enqueue := func() uint64 {
+		call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: slices.Repeat([]*pb.BotUpdate{{Kind: pb.BotUpdate_MESSAGE}}, 4)})
+		return call("Read", &pb.ReadBotUpdatesRequest{}).Reply.(*pb.ReadBotUpdatesResponse).Queue.LastId
+	}
+
+	s.Restored = s.Now().Unix() // The backup predates updates 1 to 3, which the bot has seen.
+	enqueue()
+	wantPending(4, 4)
+	wantPending(4, 4) // The first poll failed before it returned anything.
+	call("Confirm", &pb.ConfirmBotUpdatesRequest{GivenThrough: 1})
+	wantPending(4, 3)
+	call("Confirm", &pb.ConfirmBotUpdatesRequest{GivenThrough: 2})
+	wantPending(3, 2)
+	wantPending(5, 0) // The offset is verified, so polls need no longer report what they return.
+
+	s.Restored++ // An earlier restore of the same backup gave the bot the same IDs.
+	wantPending(int64(enqueue()), 4)
+}
+
 func TestBotUpdates_FullQueueDropsOldest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -42,7 +42,9 @@ func getUpdates(r *request, p *getUpdatesParams) ([]*Update, error) {
 	}
 	poll := r.polls.add(r.ctx, r.bot.caller.Ref()) // Register first, so that no signal is missed.
 	defer r.polls.remove(poll)
-	queue, err := r.startPoll(&pb.PollBotUpdatesRequest{PollId: poll.id, Offset: p.Offset, Allowed: allowedUpdates(p.AllowedUpdates)})
+	queue, err := r.startPoll(&pb.PollBotUpdatesRequest{
+		PollId: poll.id, Offset: p.Offset, Allowed: allowedUpdates(p.AllowedUpdates), ReportsGiven: true,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +122,9 @@ func (r *request) nextUpdates(limit int) ([]*Update, error) {
 		}
 		updates, err := r.prepareUpdates(queue.Updates)
 		updates = slices.DeleteFunc(updates, func(u *Update) bool { return u == nil })
+		if err == nil && len(updates) > 0 && queue.Queue.GetOffsetUnverified() {
+			err = r.reportGiven(uint64(updates[len(updates)-1].UpdateID))
+		}
 		if err != nil || len(updates) > 0 {
 			return updates, err
 		}

@@ -15,6 +15,12 @@ func (r *request) confirmUpdates(ids ...uint64) error {
 	return err
 }
 
+// reportGiven lets an unverified offset confirm the updates up to the given ID.
+func (r *request) reportGiven(through uint64) error {
+	_, err := callAs[*pb.ConfirmBotUpdatesResponse](r.Service, r.bot.caller, &pb.ConfirmBotUpdatesRequest{GivenThrough: through})
+	return err
+}
+
 // prepareUpdates renders a prefix of the queued updates, usually all of them. An update that cannot be
 // delivered is nil in the result, and is removed from the queue so that it does not block later ones.
 func (r *request) prepareUpdates(queued []*pb.BotUpdate) ([]*Update, error) {

@@ -42,8 +42,8 @@ const (
 	maxPending = 100_000
 	// maxRemoved limits the updates that one Step removes to half of the lowest step_writes.
 	maxRemoved = 500
-	// restoreGap is the number of IDs to skip after a restore. The bot may have seen them already, so its offset
-	// would confirm new updates. IDs must stay small, because some libraries store them in 32 bits.
+	// restoreGap is the number of IDs to skip after a restore. The bot may have seen them already, so it would
+	// discard new updates as duplicates. IDs must stay small, because some libraries store them in 32 bits.
 	restoreGap = 10_000_000
 	// minResumeDelay and maxResumeDelay bound the interval at which the timer wakes the webhook worker. The
 	// interval grows with the age of the oldest update, so a webhook that is down causes few writes.

@@ -14,23 +14,44 @@ func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRespo
 		return nil, errWebhookActive
 	}
 	q := queues.Edit(tx)
+	isFirst := req.ReportsGiven && q.PollIncarnation != tx.Incarnation()
+	if isFirst {
+		q.PollIncarnation = tx.Incarnation()
+		q.OffsetUnverified = true
+		q.GivenThrough = 0
+	}
+	through := confirmable(q, req)
 	confirmed := removeWhile(tx, q, func(u *pb.BotUpdate) bool {
 		if req.Offset < 0 {
 			return int64(q.Pending)+req.Offset > 0
 		}
-		// An offset beyond the queue comes from another server or predates a restore, so it confirms nothing.
-		return u.Id < uint64(req.Offset) && uint64(req.Offset) <= q.LastId+1
+		return u.Id <= through
 	})
+	if len(confirmed) > 0 && req.Offset > 0 && uint64(req.Offset) <= q.GivenThrough+1 {
+		q.OffsetUnverified = false // The bot has caught up with this incarnation's IDs.
+	}
 	for _, u := range confirmed {
 		if req.Offset >= 0 { // A negative offset skips updates that the bot has not seen.
 			signalConfirmed(tx, u)
 		}
 	}
-	if changed := setAllowed(q, req.Allowed); changed || len(confirmed) > 0 {
+	if changed := setAllowed(q, req.Allowed); changed || isFirst || len(confirmed) > 0 {
 		queues.Put(tx, q)
 	}
 	tx.SignalAnonymous(nil, &pb.BotPollStarted{PollId: req.PollId})
 	return &pb.PollBotUpdatesResponse{Pending: q.Pending, Confirmed: uint32(len(confirmed)), More: len(confirmed) == maxRemoved}, nil
+}
+
+// confirmable returns the ID of the last update that a positive offset confirms.
+func confirmable(q *pb.BotQueue, req *pb.PollBotUpdatesRequest) uint64 {
+	switch last := uint64(req.Offset) - 1; {
+	case req.Offset <= 0 || last > q.LastId: // An offset beyond the queue comes from another server or predates a restore.
+		return 0
+	case req.ReportsGiven && q.OffsetUnverified: // A restore can reuse IDs, despite restoreGap.
+		return min(last, q.GivenThrough)
+	default:
+		return last
+	}
 }
 
 func read(v *entity.View, req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResponse, error) {
@@ -61,6 +82,10 @@ func read(v *entity.View, req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResp
 }
 
 func confirm(tx *entity.Tx, req *pb.ConfirmBotUpdatesRequest) (*pb.ConfirmBotUpdatesResponse, error) {
+	if q := queues.Edit(tx); q.OffsetUnverified && req.GivenThrough > q.GivenThrough {
+		q.GivenThrough = req.GivenThrough
+		queues.Put(tx, q)
+	}
 	for _, id := range req.Ids {
 		key := pb.BotUpdateKey{Update: id}
 		u, ok := updates.Get(tx, key)
