@@ -766,7 +766,9 @@ type AppealedCaseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FirstReviewer string                 `protobuf:"bytes,1,opt,name=first_reviewer,json=firstReviewer,proto3" json:"first_reviewer,omitempty"`
 	Evidence      []*CaseEntry           `protobuf:"bytes,2,rep,name=evidence,proto3" json:"evidence,omitempty"`
-	ForStaff      bool                   `protobuf:"varint,3,opt,name=for_staff,json=forStaff,proto3" json:"for_staff,omitempty"` // Whether the case has reached a staff queue.
+	ForStaff      bool                   `protobuf:"varint,3,opt,name=for_staff,json=forStaff,proto3" json:"for_staff,omitempty"`       // Whether the case has reached a staff queue.
+	HasAccount    bool                   `protobuf:"varint,4,opt,name=has_account,json=hasAccount,proto3" json:"has_account,omitempty"` // Whether the case is about a user who still exists.
+	ClosedAt      int64                  `protobuf:"varint,5,opt,name=closed_at,json=closedAt,proto3" json:"closed_at,omitempty"`       // Unix milliseconds, or 0 if the case has expired.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -820,6 +822,20 @@ func (x *AppealedCaseResponse) GetForStaff() bool {
 		return x.ForStaff
 	}
 	return false
+}
+
+func (x *AppealedCaseResponse) GetHasAccount() bool {
+	if x != nil {
+		return x.HasAccount
+	}
+	return false
+}
+
+func (x *AppealedCaseResponse) GetClosedAt() int64 {
+	if x != nil {
+		return x.ClosedAt
+	}
+	return 0
 }
 
 type AppealReviewersRequest struct {
@@ -1086,6 +1102,94 @@ func (*SetDelistedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{21}
 }
 
+type DelistingsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DelistingsRequest) Reset() {
+	*x = DelistingsRequest{}
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DelistingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DelistingsRequest) ProtoMessage() {}
+
+func (x *DelistingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DelistingsRequest.ProtoReflect.Descriptor instead.
+func (*DelistingsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *DelistingsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type DelistingsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseIds       []uint64               `protobuf:"varint,1,rep,packed,name=case_ids,json=caseIds,proto3" json:"case_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DelistingsResponse) Reset() {
+	*x = DelistingsResponse{}
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DelistingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DelistingsResponse) ProtoMessage() {}
+
+func (x *DelistingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DelistingsResponse.ProtoReflect.Descriptor instead.
+func (*DelistingsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DelistingsResponse) GetCaseIds() []uint64 {
+	if x != nil {
+		return x.CaseIds
+	}
+	return nil
+}
+
 type CheckPrivateRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1095,7 +1199,7 @@ type CheckPrivateRequest struct {
 
 func (x *CheckPrivateRequest) Reset() {
 	*x = CheckPrivateRequest{}
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1211,7 @@ func (x *CheckPrivateRequest) String() string {
 func (*CheckPrivateRequest) ProtoMessage() {}
 
 func (x *CheckPrivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1224,7 @@ func (x *CheckPrivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPrivateRequest.ProtoReflect.Descriptor instead.
 func (*CheckPrivateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CheckPrivateRequest) GetConversationId() uint64 {
@@ -1139,7 +1243,7 @@ type CheckContactRequest struct {
 
 func (x *CheckContactRequest) Reset() {
 	*x = CheckContactRequest{}
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1255,7 @@ func (x *CheckContactRequest) String() string {
 func (*CheckContactRequest) ProtoMessage() {}
 
 func (x *CheckContactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1268,7 @@ func (x *CheckContactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckContactRequest.ProtoReflect.Descriptor instead.
 func (*CheckContactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CheckContactRequest) GetUserId() string {
@@ -1182,7 +1286,7 @@ type LimitCheckResponse struct {
 
 func (x *LimitCheckResponse) Reset() {
 	*x = LimitCheckResponse{}
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1298,7 @@ func (x *LimitCheckResponse) String() string {
 func (*LimitCheckResponse) ProtoMessage() {}
 
 func (x *LimitCheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1311,7 @@ func (x *LimitCheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitCheckResponse.ProtoReflect.Descriptor instead.
 func (*LimitCheckResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{26}
 }
 
 // SanctionImposed is sent to a user who receives a sanction. It omits the statement.
@@ -1220,7 +1324,7 @@ type SanctionImposed struct {
 
 func (x *SanctionImposed) Reset() {
 	*x = SanctionImposed{}
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1336,7 @@ func (x *SanctionImposed) String() string {
 func (*SanctionImposed) ProtoMessage() {}
 
 func (x *SanctionImposed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1349,7 @@ func (x *SanctionImposed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionImposed.ProtoReflect.Descriptor instead.
 func (*SanctionImposed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SanctionImposed) GetSanction() *Sanction {
@@ -1265,7 +1369,7 @@ type SanctionLifted struct {
 
 func (x *SanctionLifted) Reset() {
 	*x = SanctionLifted{}
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1381,7 @@ func (x *SanctionLifted) String() string {
 func (*SanctionLifted) ProtoMessage() {}
 
 func (x *SanctionLifted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1394,7 @@ func (x *SanctionLifted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionLifted.ProtoReflect.Descriptor instead.
 func (*SanctionLifted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SanctionLifted) GetSanction() *Sanction {
@@ -1311,7 +1415,7 @@ type AccountLimitChanged struct {
 
 func (x *AccountLimitChanged) Reset() {
 	*x = AccountLimitChanged{}
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1427,7 @@ func (x *AccountLimitChanged) String() string {
 func (*AccountLimitChanged) ProtoMessage() {}
 
 func (x *AccountLimitChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1440,7 @@ func (x *AccountLimitChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountLimitChanged.ProtoReflect.Descriptor instead.
 func (*AccountLimitChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AccountLimitChanged) GetLimited() bool {
@@ -1397,11 +1501,14 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"J\n" +
 	"\x13AppealedCaseRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1a\n" +
-	"\breviewer\x18\x02 \x01(\x06R\breviewer\"\x8a\x01\n" +
+	"\breviewer\x18\x02 \x01(\x06R\breviewer\"\xc8\x01\n" +
 	"\x14AppealedCaseResponse\x12%\n" +
 	"\x0efirst_reviewer\x18\x01 \x01(\tR\rfirstReviewer\x12.\n" +
 	"\bevidence\x18\x02 \x03(\v2\x12.kith.v1.CaseEntryR\bevidence\x12\x1b\n" +
-	"\tfor_staff\x18\x03 \x01(\bR\bforStaff\"]\n" +
+	"\tfor_staff\x18\x03 \x01(\bR\bforStaff\x12\x1f\n" +
+	"\vhas_account\x18\x04 \x01(\bR\n" +
+	"hasAccount\x12\x1b\n" +
+	"\tclosed_at\x18\x05 \x01(\x03R\bclosedAt\"]\n" +
 	"\x16AppealReviewersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\breviewer\x18\x02 \x01(\x06R\breviewer\"]\n" +
@@ -1413,7 +1520,11 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\x12SetDelistedRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1a\n" +
 	"\bdelisted\x18\x02 \x01(\bR\bdelisted\"\x15\n" +
-	"\x13SetDelistedResponse\">\n" +
+	"\x13SetDelistedResponse\"<\n" +
+	"\x11DelistingsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"/\n" +
+	"\x12DelistingsResponse\x12\x19\n" +
+	"\bcase_ids\x18\x01 \x03(\x04R\acaseIds\">\n" +
 	"\x13CheckPrivateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\".\n" +
 	"\x13CheckContactRequest\x12\x17\n" +
@@ -1424,7 +1535,7 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\x0eSanctionLifted\x12-\n" +
 	"\bsanction\x18\x01 \x01(\v2\x11.kith.v1.SanctionR\bsanction:\r\x92\xb5\x18\t\b\xa1\b\x10\x02\x18\x01 \x01\"<\n" +
 	"\x13AccountLimitChanged\x12\x18\n" +
-	"\alimited\x18\x01 \x01(\bR\alimited:\v\x92\xb5\x18\a\b\xa2\b\x10\x02\x18\x012\xa6\v\n" +
+	"\alimited\x18\x01 \x01(\bR\alimited:\v\x92\xb5\x18\a\b\xa2\b\x10\x02\x18\x012\x8d\f\n" +
 	"\tSanctions\x12T\n" +
 	"\x04List\x12\x1d.kith.v1.ListSanctionsRequest\x1a\x1e.kith.v1.ListSanctionsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12d\n" +
 	"\x06Appeal\x12\x1e.kith.v1.AppealSanctionRequest\x1a\x1f.kith.v1.AppealSanctionResponse\"\x19\x8a\xb5\x18\x15\b\a\x12\vsanction_id0\x01@\x01P\x01\x12b\n" +
@@ -1439,7 +1550,9 @@ const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\fAppealedCase\x12\x1c.kith.v1.AppealedCaseRequest\x1a\x1d.kith.v1.AppealedCaseResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01\x12t\n" +
 	"\x0fAppealReviewers\x12\x1f.kith.v1.AppealReviewersRequest\x1a .kith.v1.AppealReviewersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\vCloseAppeal\x12\x1b.kith.v1.CloseAppealRequest\x1a\x1c.kith.v1.CloseAppealResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12V\n" +
-	"\vSetDelisted\x12\x1b.kith.v1.SetDelistedRequest\x1a\x1c.kith.v1.SetDelistedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12i\n" +
+	"\vSetDelisted\x12\x1b.kith.v1.SetDelistedRequest\x1a\x1c.kith.v1.SetDelistedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12e\n" +
+	"\n" +
+	"Delistings\x12\x1a.kith.v1.DelistingsRequest\x1a\x1b.kith.v1.DelistingsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01\x12i\n" +
 	"\fCheckPrivate\x12\x1c.kith.v1.CheckPrivateRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\fCheckContact\x12\x1c.kith.v1.CheckContactRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\xb2\x06\xaa\xb6\x18\xa5\x01\n" +
 	"+to enforce and explain moderation decisions\x1aYчтобы исполнять и объяснять решения модераторов\"\x1b执行并说明审核决定\xaa\xb6\x18#\n" +
@@ -1469,7 +1582,7 @@ func file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP() []by
 	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescData
 }
 
-var file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_actors_feature_moderation_sanctions_sanctions_proto_goTypes = []any{
 	(*ListSanctionsRequest)(nil),      // 0: kith.v1.ListSanctionsRequest
 	(*ListSanctionsResponse)(nil),     // 1: kith.v1.ListSanctionsResponse
@@ -1493,21 +1606,23 @@ var file_actors_feature_moderation_sanctions_sanctions_proto_goTypes = []any{
 	(*CloseAppealResponse)(nil),       // 19: kith.v1.CloseAppealResponse
 	(*SetDelistedRequest)(nil),        // 20: kith.v1.SetDelistedRequest
 	(*SetDelistedResponse)(nil),       // 21: kith.v1.SetDelistedResponse
-	(*CheckPrivateRequest)(nil),       // 22: kith.v1.CheckPrivateRequest
-	(*CheckContactRequest)(nil),       // 23: kith.v1.CheckContactRequest
-	(*LimitCheckResponse)(nil),        // 24: kith.v1.LimitCheckResponse
-	(*SanctionImposed)(nil),           // 25: kith.v1.SanctionImposed
-	(*SanctionLifted)(nil),            // 26: kith.v1.SanctionLifted
-	(*AccountLimitChanged)(nil),       // 27: kith.v1.AccountLimitChanged
-	(*Sanction)(nil),                  // 28: kith.v1.Sanction
-	(*CaseEntry)(nil),                 // 29: kith.v1.CaseEntry
+	(*DelistingsRequest)(nil),         // 22: kith.v1.DelistingsRequest
+	(*DelistingsResponse)(nil),        // 23: kith.v1.DelistingsResponse
+	(*CheckPrivateRequest)(nil),       // 24: kith.v1.CheckPrivateRequest
+	(*CheckContactRequest)(nil),       // 25: kith.v1.CheckContactRequest
+	(*LimitCheckResponse)(nil),        // 26: kith.v1.LimitCheckResponse
+	(*SanctionImposed)(nil),           // 27: kith.v1.SanctionImposed
+	(*SanctionLifted)(nil),            // 28: kith.v1.SanctionLifted
+	(*AccountLimitChanged)(nil),       // 29: kith.v1.AccountLimitChanged
+	(*Sanction)(nil),                  // 30: kith.v1.Sanction
+	(*CaseEntry)(nil),                 // 31: kith.v1.CaseEntry
 }
 var file_actors_feature_moderation_sanctions_sanctions_proto_depIdxs = []int32{
-	28, // 0: kith.v1.ListSanctionsResponse.sanctions:type_name -> kith.v1.Sanction
-	28, // 1: kith.v1.ImposeSanctionRequest.sanction:type_name -> kith.v1.Sanction
-	29, // 2: kith.v1.AppealedCaseResponse.evidence:type_name -> kith.v1.CaseEntry
-	28, // 3: kith.v1.SanctionImposed.sanction:type_name -> kith.v1.Sanction
-	28, // 4: kith.v1.SanctionLifted.sanction:type_name -> kith.v1.Sanction
+	30, // 0: kith.v1.ListSanctionsResponse.sanctions:type_name -> kith.v1.Sanction
+	30, // 1: kith.v1.ImposeSanctionRequest.sanction:type_name -> kith.v1.Sanction
+	31, // 2: kith.v1.AppealedCaseResponse.evidence:type_name -> kith.v1.CaseEntry
+	30, // 3: kith.v1.SanctionImposed.sanction:type_name -> kith.v1.Sanction
+	30, // 4: kith.v1.SanctionLifted.sanction:type_name -> kith.v1.Sanction
 	0,  // 5: kith.v1.Sanctions.List:input_type -> kith.v1.ListSanctionsRequest
 	2,  // 6: kith.v1.Sanctions.Appeal:input_type -> kith.v1.AppealSanctionRequest
 	4,  // 7: kith.v1.Sanctions.History:input_type -> kith.v1.SanctionHistoryRequest
@@ -1521,25 +1636,27 @@ var file_actors_feature_moderation_sanctions_sanctions_proto_depIdxs = []int32{
 	16, // 15: kith.v1.Sanctions.AppealReviewers:input_type -> kith.v1.AppealReviewersRequest
 	18, // 16: kith.v1.Sanctions.CloseAppeal:input_type -> kith.v1.CloseAppealRequest
 	20, // 17: kith.v1.Sanctions.SetDelisted:input_type -> kith.v1.SetDelistedRequest
-	22, // 18: kith.v1.Sanctions.CheckPrivate:input_type -> kith.v1.CheckPrivateRequest
-	23, // 19: kith.v1.Sanctions.CheckContact:input_type -> kith.v1.CheckContactRequest
-	1,  // 20: kith.v1.Sanctions.List:output_type -> kith.v1.ListSanctionsResponse
-	3,  // 21: kith.v1.Sanctions.Appeal:output_type -> kith.v1.AppealSanctionResponse
-	1,  // 22: kith.v1.Sanctions.History:output_type -> kith.v1.ListSanctionsResponse
-	6,  // 23: kith.v1.Sanctions.Lift:output_type -> kith.v1.LiftSanctionResponse
-	8,  // 24: kith.v1.Sanctions.Impose:output_type -> kith.v1.ImposeSanctionResponse
-	6,  // 25: kith.v1.Sanctions.MarkLifted:output_type -> kith.v1.LiftSanctionResponse
-	11, // 26: kith.v1.Sanctions.Expire:output_type -> kith.v1.ExpireSanctionResponse
-	28, // 27: kith.v1.Sanctions.Find:output_type -> kith.v1.Sanction
-	1,  // 28: kith.v1.Sanctions.OfUser:output_type -> kith.v1.ListSanctionsResponse
-	15, // 29: kith.v1.Sanctions.AppealedCase:output_type -> kith.v1.AppealedCaseResponse
-	17, // 30: kith.v1.Sanctions.AppealReviewers:output_type -> kith.v1.AppealReviewersResponse
-	19, // 31: kith.v1.Sanctions.CloseAppeal:output_type -> kith.v1.CloseAppealResponse
-	21, // 32: kith.v1.Sanctions.SetDelisted:output_type -> kith.v1.SetDelistedResponse
-	24, // 33: kith.v1.Sanctions.CheckPrivate:output_type -> kith.v1.LimitCheckResponse
-	24, // 34: kith.v1.Sanctions.CheckContact:output_type -> kith.v1.LimitCheckResponse
-	20, // [20:35] is the sub-list for method output_type
-	5,  // [5:20] is the sub-list for method input_type
+	22, // 18: kith.v1.Sanctions.Delistings:input_type -> kith.v1.DelistingsRequest
+	24, // 19: kith.v1.Sanctions.CheckPrivate:input_type -> kith.v1.CheckPrivateRequest
+	25, // 20: kith.v1.Sanctions.CheckContact:input_type -> kith.v1.CheckContactRequest
+	1,  // 21: kith.v1.Sanctions.List:output_type -> kith.v1.ListSanctionsResponse
+	3,  // 22: kith.v1.Sanctions.Appeal:output_type -> kith.v1.AppealSanctionResponse
+	1,  // 23: kith.v1.Sanctions.History:output_type -> kith.v1.ListSanctionsResponse
+	6,  // 24: kith.v1.Sanctions.Lift:output_type -> kith.v1.LiftSanctionResponse
+	8,  // 25: kith.v1.Sanctions.Impose:output_type -> kith.v1.ImposeSanctionResponse
+	6,  // 26: kith.v1.Sanctions.MarkLifted:output_type -> kith.v1.LiftSanctionResponse
+	11, // 27: kith.v1.Sanctions.Expire:output_type -> kith.v1.ExpireSanctionResponse
+	30, // 28: kith.v1.Sanctions.Find:output_type -> kith.v1.Sanction
+	1,  // 29: kith.v1.Sanctions.OfUser:output_type -> kith.v1.ListSanctionsResponse
+	15, // 30: kith.v1.Sanctions.AppealedCase:output_type -> kith.v1.AppealedCaseResponse
+	17, // 31: kith.v1.Sanctions.AppealReviewers:output_type -> kith.v1.AppealReviewersResponse
+	19, // 32: kith.v1.Sanctions.CloseAppeal:output_type -> kith.v1.CloseAppealResponse
+	21, // 33: kith.v1.Sanctions.SetDelisted:output_type -> kith.v1.SetDelistedResponse
+	23, // 34: kith.v1.Sanctions.Delistings:output_type -> kith.v1.DelistingsResponse
+	26, // 35: kith.v1.Sanctions.CheckPrivate:output_type -> kith.v1.LimitCheckResponse
+	26, // 36: kith.v1.Sanctions.CheckContact:output_type -> kith.v1.LimitCheckResponse
+	21, // [21:37] is the sub-list for method output_type
+	5,  // [5:21] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
 	5,  // [5:5] is the sub-list for extension extendee
 	0,  // [0:5] is the sub-list for field type_name
@@ -1558,7 +1675,7 @@ func file_actors_feature_moderation_sanctions_sanctions_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc), len(file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2327,6 +2327,10 @@ var SanctionsAppeal = Method[AppealSanctionRequest, AppealSanctionResponse]{Meth
 
 // SanctionsHistory lists the sanctions of the user that a case is about. The case must be in the moderation queue,
 // and the caller must have claimed it.
+//
+// For a case about a group, channel or tribe, the first page also has the conversation's active delistings whose
+// owner has been erased or whose case has expired. They have no statement, and after the case has expired their time is
+// an upper bound.
 var SanctionsHistory = Method[SanctionHistoryRequest, ListSanctionsResponse]{MethodInfo{Name: "Sanctions.History", Query: true}}
 
 // SanctionsLift undoes one of the sanctions that History returns, without an appeal. The case can be closed.

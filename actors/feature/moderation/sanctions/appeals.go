@@ -98,7 +98,7 @@ func routeTribeAppeal(tx *entity.Tx, c *pb.Case, s *pb.Sanction, forStaff bool) 
 // appealedCase omits the data of erased users, which an open case still holds but a new case must not receive.
 func appealedCase(v *entity.View, req *pb.AppealedCaseRequest) (*pb.AppealedCaseResponse, error) {
 	c, _ := trust.Cases.Get(v)
-	resp := &pb.AppealedCaseResponse{ForStaff: c.GetQueue() != 0}
+	resp := &pb.AppealedCaseResponse{ForStaff: c.GetQueue() != 0, HasAccount: c != nil && hasAccount(c), ClosedAt: c.GetClosedAt()}
 	for _, entry := range trust.Entries.Scan(v, nil) {
 		switch author, _ := trust.Users.Get(v, trust.UserKey(v, entry.Author)); {
 		case author.GetErased():

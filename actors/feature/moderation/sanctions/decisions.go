@@ -1,12 +1,15 @@
 package sanctions
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/trust"
+	"kith.example/actors/user"
 )
 
 // The functions in this file run on the case that a moderator reviews.
@@ -65,10 +68,44 @@ func applySanction(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
 
 func history(v *entity.View, req *pb.SanctionHistoryRequest) (*pb.ListSanctionsResponse, error) {
 	c, err := requireModerationCase(v)
-	if err != nil || !hasAccount(c) {
-		return &pb.ListSanctionsResponse{}, err
+	if err != nil {
+		return nil, err
 	}
-	return entity.Ask[*pb.ListSanctionsResponse](v, &pb.UserSanctionsRequest{UserId: c.About, Cursor: req.Cursor})
+	return historyOf(v, c, req.Cursor)
+}
+
+func historyOf(v entity.Viewer, c *pb.Case, cursor string) (page *pb.ListSanctionsResponse, err error) {
+	if hasAccount(c) {
+		page, err = entity.Ask[*pb.ListSanctionsResponse](v, &pb.UserSanctionsRequest{UserId: c.About, Cursor: cursor})
+	}
+	if err != nil || cursor != "" || !canDelist(c) {
+		return cmp.Or(page, &pb.ListSanctionsResponse{}), err
+	}
+	orphaned := slices.DeleteFunc(orphanedDelistings(v, c), func(s *pb.Sanction) bool {
+		return slices.ContainsFunc(page.GetSanctions(), func(own *pb.Sanction) bool { return own.CaseId == s.CaseId })
+	})
+	return &pb.ListSanctionsResponse{Sanctions: append(orphaned, page.GetSanctions()...), Cursor: page.GetCursor()}, nil
+}
+
+// orphanedDelistings returns the delistings of c's conversation whose own case no longer leads to an account, because the
+// owner has been erased or the case has expired. Each is rebuilt from the conversation, and has the ID of its case.
+func orphanedDelistings(v entity.Viewer, c *pb.Case) []*pb.Sanction {
+	ids := entity.AskOptional[*pb.DelistingsResponse](v, &pb.DelistingsRequest{ConversationId: c.Subject.ConversationId}).GetCaseIds()
+	all := entity.Each(v, ids, func(id uint64) *pb.Sanction {
+		origin := &pb.AppealedCaseResponse{HasAccount: hasAccount(c), ClosedAt: c.ClosedAt}
+		if id != c.Id {
+			origin = entity.AskOptional[*pb.AppealedCaseResponse](v, &pb.AppealedCaseRequest{CaseId: id})
+		}
+		if origin == nil || origin.HasAccount {
+			return nil
+		}
+		return &pb.Sanction{
+			Id: id, CaseId: id, Kind: pb.Sanction_DELISTED, State: pb.Sanction_ACTIVE,
+			Subject: c.Subject.Type, ConversationId: c.Subject.ConversationId,
+			At: cmp.Or(origin.ClosedAt, v.Now().Add(-user.SecurityLogTTL.Of(v)).UnixMilli()),
+		}
+	})
+	return slices.DeleteFunc(all, func(s *pb.Sanction) bool { return s == nil })
 }
 
 func lift(tx *entity.Tx, req *pb.LiftSanctionRequest) (*pb.LiftSanctionResponse, error) {
@@ -76,23 +113,39 @@ func lift(tx *entity.Tx, req *pb.LiftSanctionRequest) (*pb.LiftSanctionResponse,
 	if err != nil {
 		return nil, err
 	}
-	if !hasAccount(c) {
-		return nil, errSanctionNotFound
-	}
 	if err := trust.RequireText("text", req.Text); err != nil {
 		return nil, err
 	}
-	switch s, err := entity.Ask[*pb.Sanction](tx, &pb.FindSanctionRequest{UserId: c.About, SanctionId: req.SanctionId}); {
+	switch s, err := findInHistory(tx, c, req.SanctionId); {
 	case err != nil:
 		return nil, err
 	case s.State == pb.Sanction_LIFTED:
 		return nil, errAlreadyLifted
+	case s.Id == s.CaseId: // See orphanedDelistings.
+		tx.Tell(entity.Conversation(tx.Self().Tenant, s.ConversationId), &pb.SetDelistedRequest{CaseId: s.CaseId})
+	default:
+		tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.MarkSanctionLiftedRequest{SanctionId: s.Id})
 	}
 	trust.Audit(tx, "sanction.lift", c)
 	trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_NOTE, Author: trust.Actor(tx), StaffOnly: true, Text: req.Text})
 	trust.Save(tx, c)
-	tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.MarkSanctionLiftedRequest{SanctionId: req.SanctionId})
 	return &pb.LiftSanctionResponse{}, nil
+}
+
+func findInHistory(v entity.Viewer, c *pb.Case, id uint64) (*pb.Sanction, error) {
+	if canDelist(c) {
+		page, err := historyOf(v, c, "")
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(page.Sanctions, func(s *pb.Sanction) bool { return s.Id == id }); i >= 0 {
+			return page.Sanctions[i], nil
+		}
+	}
+	if !hasAccount(c) {
+		return nil, errSanctionNotFound
+	}
+	return entity.Ask[*pb.Sanction](v, &pb.FindSanctionRequest{UserId: c.About, SanctionId: id})
 }
 
 // requireModerationCase returns a copy of the case if the caller reviews it as a staff moderator. Only a server

@@ -60,3 +60,7 @@ func setDelisted(tx *entity.Tx, req *pb.SetDelistedRequest) (*pb.SetDelistedResp
 	conversation.Info.Put(tx, info)
 	return &pb.SetDelistedResponse{}, nil
 }
+
+func delistings(v *entity.View, _ *pb.DelistingsRequest) (*pb.DelistingsResponse, error) {
+	return &pb.DelistingsResponse{CaseIds: conversation.Of(v).GetDelistedBy()}, nil
+}

@@ -42,6 +42,7 @@ var Feature = entity.Feature{Name: "sanctions", Parts: []entity.Part{
 	entity.Query(checkPrivate),
 	entity.Query(checkContact),
 	entity.Command(setDelisted),
+	entity.Query(delistings),
 }}
 
 // The handlers in this file run on the sanctioned user.

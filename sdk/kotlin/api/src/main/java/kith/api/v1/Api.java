@@ -2550,7 +2550,7 @@ public final class Api {
       return new Method<>("Sanctions.Appeal", AppealSanctionRequest.getDefaultInstance(), AppealSanctionResponse.getDefaultInstance(), Method.Always, 2, 0);
     }
 
-    /** Sanctions.History lists the sanctions of the user that a case is about. The case must be in the moderation queue, and the caller must have claimed it. */
+    /** Sanctions.History lists the sanctions of the user that a case is about. The case must be in the moderation queue, and the caller must have claimed it. <p>For a case about a group, channel or tribe, the first page also has the conversation's active delistings whose owner has been erased or whose case has expired. They have no statement, and after the case has expired their time is an upper bound. */
     public static Method<SanctionHistoryRequest, ListSanctionsResponse> history() {
       return new Method<>("Sanctions.History", SanctionHistoryRequest.getDefaultInstance(), ListSanctionsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
