@@ -8,14 +8,14 @@ import (
 )
 
 // An assistant's answer can quote any message in the model's context, so it may be sent to an external
-// service only while all of those messages' authors allow it.
+// service only while all of those messages' authors allow it, and the messages that it cites still exist.
 
-// maxQuoted limits the authors that are stored per answer and checked per EgressFilter. An answer with
-// more authors is never sent to an external service. Checking 400 authors uses at most half of query_asks.
+// maxQuoted limits the authors and cited messages that are stored per answer and checked per EgressFilter. An
+// answer with more is never sent to an external service. Checking 400 authors uses at most half of query_asks.
 const maxQuoted = 400
 
 // quotedAuthorsFunc returns the authors whose text the assistant answer at seq may quote.
-type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
+type quotedAuthorsFunc func(v entity.Viewer, seq uint64, answer *pb.MessageSent) []*pb.QuotedAuthor
 
 // DefineQuotedAuthors registers the function that returns the authors an answer may quote.
 func DefineQuotedAuthors(authors quotedAuthorsFunc) entity.Part {
@@ -55,7 +55,7 @@ func (o *EgressFilter) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.Quot
 
 func (o *EgressFilter) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAuthor {
 	if authors, defined := entity.Defined[quotedAuthorsFunc](o.v, "assistants"); defined && sent.Generated != nil && !sent.Generated.Notice {
-		return authors(o.v, seq)
+		return authors(o.v, seq, sent)
 	}
 	return nil
 }
@@ -84,7 +84,8 @@ func (o *EgressFilter) Allows(a *pb.QuotedAuthor) bool {
 	case a.Copy == 0:
 		yes = o.ask(Name(o.v, a.Member)).GetYes()
 	case MessageExists(o.v, a.Copy):
-		yes = o.ask(o.v.Event(a.Copy).Body.(*pb.MessageSent).Forwarded.GetBy()).GetYes()
+		forwarded := o.v.Event(a.Copy).Body.(*pb.MessageSent).Forwarded
+		yes = forwarded == nil || o.ask(forwarded.By).GetYes()
 	}
 	o.quoted[keyOfAuthor(a)] = yes
 	return yes

@@ -1776,9 +1776,11 @@ type QuotedAuthor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // The author's member number. Zero refers to the conversation itself, until it is dissolved.
-	Copy           uint64                 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`     // The seq of a forwarded copy of the author's message, as an alternative to `member`.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As an alternative to `member`, the seq of a message that must still exist: a cited source, or a forwarded copy of
+	// the author's message.
+	Copy          uint64 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QuotedAuthor) Reset() {

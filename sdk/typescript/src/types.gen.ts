@@ -4565,7 +4565,10 @@ export interface QuotedAuthor {
   conversation_id?: number;
   /** The author's member number. Zero refers to the conversation itself, until it is dissolved. */
   member?: number;
-  /** The seq of a forwarded copy of the author's message, as an alternative to `member`. */
+  /**
+   * As an alternative to `member`, the seq of a message that must still exist: a cited source, or a forwarded copy of
+   * the author's message.
+   */
   copy?: number;
 }
 

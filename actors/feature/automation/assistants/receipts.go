@@ -32,12 +32,25 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 }
 
 // quoted returns the authors that the answer at seq may quote, including the asker.
-func quoted(v entity.Viewer, seq uint64) []*pb.QuotedAuthor {
+func quoted(v entity.Viewer, seq uint64, answer *pb.MessageSent) []*pb.QuotedAuthor {
 	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: seq})
 	if !ok {
 		return nil
 	}
-	return append([]*pb.QuotedAuthor{{ConversationId: v.Self().ID, Member: r.Asker}}, r.Authors...)
+	return append([]*pb.QuotedAuthor{{ConversationId: v.Self().ID, Member: r.Asker}}, dependencies(r, answer)...)
+}
+
+// dependencies returns the authors of an answer's sources, and the messages that it cites. Uncited sources are left out,
+// because there can be hundreds, and the deletion of any would remove the answer from the model's history.
+func dependencies(r *pb.AnswerReceipt, answer *pb.MessageSent) []*pb.QuotedAuthor {
+	all := slices.Clone(r.GetAuthors())
+	cited := citations(conversation.PlainText(answer.Content))
+	for i, s := range r.GetSources() {
+		if cited[i+1] && s.Seq != 0 {
+			all = append(all, &pb.QuotedAuthor{ConversationId: s.ConversationId, Copy: s.Seq})
+		}
+	}
+	return all
 }
 
 // depersonalize removes the fields that reveal whether the asker is a minor, or how other users' privacy
