@@ -41,6 +41,7 @@ func (c *LoadBotsCmd) Run() error {
 	}
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
 	plan := loadtest.Plan{Kind: "bots", Chats: c.Groups, Members: c.Bots, Connections: c.Polls, Messages: c.Updates, Rate: c.Rate}
-	// Long polls can use half of the server's connections.
-	return flags.measure(plan, 2*max(c.Polls, features.BotLoadUsers), features.Bots, "http.max_conns=200")
+	// Long polls can use half of the server's connections, and the limiter keeps a quarter of that half from owners of
+	// many bots. Until it is authenticated, each batch of polls counts as one visitor, who gets about 1/6 of http.max_conns.
+	return flags.measure(plan, 3*max(c.Polls, features.BotLoadUsers), features.Bots, "http.max_conns=500")
 }

@@ -200,7 +200,8 @@ func (l *botLoad) holdPolls(ctx context.Context, r *BotsReport) error {
 	return all.Wait()
 }
 
-// pollBatch is how many polls start together. It is below the server's accept backlog for one IP address.
+// pollBatch is how many polls start together. It is below the server's accept backlog for one IP address, and
+// below that address's share of http.max_conns.
 const pollBatch = 50
 
 // startPolls returns when the server reports that all the bots are waiting.
