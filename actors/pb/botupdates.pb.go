@@ -1048,15 +1048,14 @@ type BotQueue struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	LastId uint64                 `protobuf:"varint,1,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"` // The ID of the latest update.
 	// All updates up to this ID have been removed. Scans start after it, to skip the store's tombstones.
-	RemovedThrough  uint64   `protobuf:"varint,2,opt,name=removed_through,json=removedThrough,proto3" json:"removed_through,omitempty"`
-	Pending         uint32   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`                                         // The number of BotUpdate rows.
-	Allowed         []string `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                                          // See BotUpdateTypes.
-	TimerSet        bool     `protobuf:"varint,5,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"`                       // Whether Maintain is scheduled.
-	Incarnation     uint64   `protobuf:"fixed64,6,opt,name=incarnation,proto3" json:"incarnation,omitempty"`                                // The incarnation of the store that assigned last_id.
-	PollIncarnation uint64   `protobuf:"fixed64,7,opt,name=poll_incarnation,json=pollIncarnation,proto3" json:"poll_incarnation,omitempty"` // The incarnation of the store at the last poll.
-	// Whether the bot's offset may predate poll_incarnation. It then confirms updates only up to given_through.
-	OffsetUnverified bool   `protobuf:"varint,8,opt,name=offset_unverified,json=offsetUnverified,proto3" json:"offset_unverified,omitempty"`
-	GivenThrough     uint64 `protobuf:"varint,9,opt,name=given_through,json=givenThrough,proto3" json:"given_through,omitempty"` // The last update that a poll has returned while the offset was unverified.
+	RemovedThrough uint64   `protobuf:"varint,2,opt,name=removed_through,json=removedThrough,proto3" json:"removed_through,omitempty"`
+	Pending        uint32   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`                   // The number of BotUpdate rows.
+	Allowed        []string `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                    // See BotUpdateTypes.
+	TimerSet       bool     `protobuf:"varint,5,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"` // Whether Maintain is scheduled.
+	Incarnation    uint64   `protobuf:"fixed64,6,opt,name=incarnation,proto3" json:"incarnation,omitempty"`          // The incarnation of the store that assigned last_id.
+	// Whether the bot's offset may predate that incarnation. It then confirms updates only up to given_through.
+	OffsetUnverified bool   `protobuf:"varint,7,opt,name=offset_unverified,json=offsetUnverified,proto3" json:"offset_unverified,omitempty"`
+	GivenThrough     uint64 `protobuf:"varint,8,opt,name=given_through,json=givenThrough,proto3" json:"given_through,omitempty"` // The last update that a poll has returned while the offset was unverified.
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1129,13 +1128,6 @@ func (x *BotQueue) GetTimerSet() bool {
 func (x *BotQueue) GetIncarnation() uint64 {
 	if x != nil {
 		return x.Incarnation
-	}
-	return 0
-}
-
-func (x *BotQueue) GetPollIncarnation() uint64 {
-	if x != nil {
-		return x.PollIncarnation
 	}
 	return 0
 }
@@ -1430,17 +1422,16 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\apoll_id\x18\x01 \x01(\x04R\x06pollId:\v\x92\xb5\x18\a\b\x99\t\x10\x03\x18\x01\" \n" +
 	"\x11BotWebhookChanged:\v\x92\xb5\x18\a\b\x9a\t\x10\x03\x18\x01\"T\n" +
 	"\x19BotPaymentUpdateConfirmed\x12*\n" +
-	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xe8\x02\n" +
+	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xbd\x02\n" +
 	"\bBotQueue\x12\x17\n" +
 	"\alast_id\x18\x01 \x01(\x04R\x06lastId\x12'\n" +
 	"\x0fremoved_through\x18\x02 \x01(\x04R\x0eremovedThrough\x12\x18\n" +
 	"\apending\x18\x03 \x01(\rR\apending\x12\x18\n" +
 	"\aallowed\x18\x04 \x03(\tR\aallowed\x12\x1b\n" +
 	"\ttimer_set\x18\x05 \x01(\bR\btimerSet\x12 \n" +
-	"\vincarnation\x18\x06 \x01(\x06R\vincarnation\x12)\n" +
-	"\x10poll_incarnation\x18\a \x01(\x06R\x0fpollIncarnation\x12+\n" +
-	"\x11offset_unverified\x18\b \x01(\bR\x10offsetUnverified\x12#\n" +
-	"\rgiven_through\x18\t \x01(\x04R\fgivenThrough:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
+	"\vincarnation\x18\x06 \x01(\x06R\vincarnation\x12+\n" +
+	"\x11offset_unverified\x18\a \x01(\bR\x10offsetUnverified\x12#\n" +
+	"\rgiven_through\x18\b \x01(\x04R\fgivenThrough:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
 	"\n" +
 	"BotWebhook\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12!\n" +

@@ -382,7 +382,6 @@ func (m *BotQueue) CloneVT() *BotQueue {
 	r.Pending = m.Pending
 	r.TimerSet = m.TimerSet
 	r.Incarnation = m.Incarnation
-	r.PollIncarnation = m.PollIncarnation
 	r.OffsetUnverified = m.OffsetUnverified
 	r.GivenThrough = m.GivenThrough
 	if rhs := m.Allowed; rhs != nil {
@@ -1345,7 +1344,7 @@ func (m *BotQueue) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.GivenThrough != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.GivenThrough))
 		i--
-		dAtA[i] = 0x48
+		dAtA[i] = 0x40
 	}
 	if m.OffsetUnverified {
 		i--
@@ -1355,13 +1354,7 @@ func (m *BotQueue) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0
 		}
 		i--
-		dAtA[i] = 0x40
-	}
-	if m.PollIncarnation != 0 {
-		i -= 8
-		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.PollIncarnation))
-		i--
-		dAtA[i] = 0x39
+		dAtA[i] = 0x38
 	}
 	if m.Incarnation != 0 {
 		i -= 8
@@ -1926,9 +1919,6 @@ func (m *BotQueue) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Incarnation != 0 {
-		n += 9
-	}
-	if m.PollIncarnation != 0 {
 		n += 9
 	}
 	if m.OffsetUnverified {
@@ -4043,16 +4033,6 @@ func (m *BotQueue) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			m.Incarnation = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
 		case 7:
-			if wireType != 1 {
-				return fmt.Errorf("proto: wrong wireType = %d for field PollIncarnation", wireType)
-			}
-			m.PollIncarnation = 0
-			if (iNdEx + 8) > l {
-				return io.ErrUnexpectedEOF
-			}
-			m.PollIncarnation = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
-			iNdEx += 8
-		case 8:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field OffsetUnverified", wireType)
 			}
@@ -4072,7 +4052,7 @@ func (m *BotQueue) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.OffsetUnverified = bool(v != 0)
-		case 9:
+		case 8:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field GivenThrough", wireType)
 			}

@@ -58,6 +58,10 @@ func enqueue(tx *entity.Tx, req *pb.EnqueueBotUpdatesRequest) (*pb.EnqueueBotUpd
 	if q.Incarnation != 0 && q.Incarnation != tx.Incarnation() {
 		q.LastId += restoreGap
 	}
+	if q.Incarnation != tx.Incarnation() { // A backup from before the bot's first update has no queue.
+		q.OffsetUnverified = true
+		q.GivenThrough = 0
+	}
 	q.Incarnation = tx.Incarnation()
 	before := q.Pending
 	for _, u := range req.Updates {

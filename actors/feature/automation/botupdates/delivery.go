@@ -14,12 +14,6 @@ func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRespo
 		return nil, errWebhookActive
 	}
 	q := queues.Edit(tx)
-	isFirst := req.ReportsGiven && q.PollIncarnation != tx.Incarnation()
-	if isFirst {
-		q.PollIncarnation = tx.Incarnation()
-		q.OffsetUnverified = true
-		q.GivenThrough = 0
-	}
 	through := confirmable(q, req)
 	confirmed := removeWhile(tx, q, func(u *pb.BotUpdate) bool {
 		if req.Offset < 0 {
@@ -35,7 +29,7 @@ func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRespo
 			signalConfirmed(tx, u)
 		}
 	}
-	if changed := setAllowed(q, req.Allowed); changed || isFirst || len(confirmed) > 0 {
+	if changed := setAllowed(q, req.Allowed); changed || len(confirmed) > 0 {
 		queues.Put(tx, q)
 	}
 	tx.SignalAnonymous(nil, &pb.BotPollStarted{PollId: req.PollId})
