@@ -55,6 +55,15 @@ func (v *View) Self() Ref { return v.ref }
 // command that sent it.
 func (v *View) Caller() Caller { return v.caller }
 
+// ViewAs returns a View of the same rows for another caller, with its own read budget, as if that caller had asked.
+// Only queries may call it.
+func (v *View) ViewAs(other Caller) *View {
+	as := *v
+	as.caller = other
+	as.budget = StepReads.Of(v.policy)
+	return &as
+}
+
 // Person returns the Caller for a user id in this entity's tenant. The user need not exist.
 func (v *View) Person(userID string) Caller {
 	if c := v.caller; userID != "" && c.User == userID && c.Tenant == v.ref.Tenant { // Avoid rehashing the caller's id.

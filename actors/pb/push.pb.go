@@ -85,6 +85,7 @@ const (
 	RecordPushResultRequest_FAILED              RecordPushResultRequest_Outcome = 3 // The attempt failed and will be retried.
 	RecordPushResultRequest_DEAD                RecordPushResultRequest_Outcome = 4 // The provider reported that the token is invalid.
 	RecordPushResultRequest_REFUSED             RecordPushResultRequest_Outcome = 5 // The provider permanently rejected this notification.
+	RecordPushResultRequest_REQUEUED            RecordPushResultRequest_Outcome = 6 // A PushHandoff has not been accepted. The result of an attempt may follow.
 )
 
 // Enum value maps for RecordPushResultRequest_Outcome.
@@ -96,6 +97,7 @@ var (
 		3: "FAILED",
 		4: "DEAD",
 		5: "REFUSED",
+		6: "REQUEUED",
 	}
 	RecordPushResultRequest_Outcome_value = map[string]int32{
 		"OUTCOME_UNSPECIFIED": 0,
@@ -104,6 +106,7 @@ var (
 		"FAILED":              3,
 		"DEAD":                4,
 		"REFUSED":             5,
+		"REQUEUED":            6,
 	}
 )
 
@@ -131,7 +134,7 @@ func (x RecordPushResultRequest_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RecordPushResultRequest_Outcome.Descriptor instead.
 func (RecordPushResultRequest_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{30, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type PushSettings_Preview int32
@@ -180,7 +183,7 @@ func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushSettings_Preview.Descriptor instead.
 func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{46, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{48, 0}
 }
 
 type PushNotice_SecurityAlert int32
@@ -262,7 +265,7 @@ func (x PushNotice_SecurityAlert) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushNotice_SecurityAlert.Descriptor instead.
 func (PushNotice_SecurityAlert) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{52, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{54, 0}
 }
 
 // A PushNotification is the JSON payload that a device receives. It uses these field names, encodes
@@ -1472,8 +1475,8 @@ func (x *PushReceiversRequest) GetCursor() uint64 {
 
 type PushReceiversResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
 	Cursor        uint64                 `protobuf:"varint,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Zero on the last page.
+	Receivers     []*PushReceiver        `protobuf:"bytes,3,rep,name=receivers,proto3" json:"receivers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1508,13 +1511,6 @@ func (*PushReceiversResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *PushReceiversResponse) GetUserIds() []string {
-	if x != nil {
-		return x.UserIds
-	}
-	return nil
-}
-
 func (x *PushReceiversResponse) GetCursor() uint64 {
 	if x != nil {
 		return x.Cursor
@@ -1522,17 +1518,88 @@ func (x *PushReceiversResponse) GetCursor() uint64 {
 	return 0
 }
 
+func (x *PushReceiversResponse) GetReceivers() []*PushReceiver {
+	if x != nil {
+		return x.Receivers
+	}
+	return nil
+}
+
+// A PushReceiver is a member who may need a notification.
+type PushReceiver struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	UserSeq       uint64                 `protobuf:"varint,2,opt,name=user_seq,json=userSeq,proto3" json:"user_seq,omitempty"` // As in PushReachableResponse.
+	Peek          *PushPeekResponse      `protobuf:"bytes,3,opt,name=peek,proto3" json:"peek,omitempty"`                       // The new messages as the member sees them. If unset, Enqueue asks for them.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushReceiver) Reset() {
+	*x = PushReceiver{}
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushReceiver) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushReceiver) ProtoMessage() {}
+
+func (x *PushReceiver) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushReceiver.ProtoReflect.Descriptor instead.
+func (*PushReceiver) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *PushReceiver) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *PushReceiver) GetUserSeq() uint64 {
+	if x != nil {
+		return x.UserSeq
+	}
+	return 0
+}
+
+func (x *PushReceiver) GetPeek() *PushPeekResponse {
+	if x != nil {
+		return x.Peek
+	}
+	return nil
+}
+
 type EnqueuePushRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	News           *PushLogRange          `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
+	Receiver       *PushReceiver          `protobuf:"bytes,3,opt,name=receiver,proto3" json:"receiver,omitempty"`               // From Receivers.
+	Run            uint32                 `protobuf:"fixed32,4,opt,name=run,proto3" json:"run,omitempty"`                       // Changes when the push service restarts or moves to another node. Not zero.
+	HandOff        bool                   `protobuf:"varint,5,opt,name=hand_off,json=handOff,proto3" json:"hand_off,omitempty"` // Whether the service can send notifications at once.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EnqueuePushRequest) Reset() {
 	*x = EnqueuePushRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1544,7 +1611,7 @@ func (x *EnqueuePushRequest) String() string {
 func (*EnqueuePushRequest) ProtoMessage() {}
 
 func (x *EnqueuePushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1557,7 +1624,7 @@ func (x *EnqueuePushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueuePushRequest.ProtoReflect.Descriptor instead.
 func (*EnqueuePushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EnqueuePushRequest) GetConversationId() uint64 {
@@ -1574,17 +1641,39 @@ func (x *EnqueuePushRequest) GetNews() *PushLogRange {
 	return nil
 }
 
+func (x *EnqueuePushRequest) GetReceiver() *PushReceiver {
+	if x != nil {
+		return x.Receiver
+	}
+	return nil
+}
+
+func (x *EnqueuePushRequest) GetRun() uint32 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *EnqueuePushRequest) GetHandOff() bool {
+	if x != nil {
+		return x.HandOff
+	}
+	return false
+}
+
 type EnqueuePushResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Due           []*PushTarget          `protobuf:"bytes,1,rep,name=due,proto3" json:"due,omitempty"`
 	Slowed        uint32                 `protobuf:"varint,2,opt,name=slowed,proto3" json:"slowed,omitempty"` // The number of devices throttled by max_unanswered_pushes.
+	Handoffs      []*PushHandoff         `protobuf:"bytes,3,rep,name=handoffs,proto3" json:"handoffs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnqueuePushResponse) Reset() {
 	*x = EnqueuePushResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1685,7 @@ func (x *EnqueuePushResponse) String() string {
 func (*EnqueuePushResponse) ProtoMessage() {}
 
 func (x *EnqueuePushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1698,7 @@ func (x *EnqueuePushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueuePushResponse.ProtoReflect.Descriptor instead.
 func (*EnqueuePushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EnqueuePushResponse) GetDue() []*PushTarget {
@@ -1626,6 +1715,67 @@ func (x *EnqueuePushResponse) GetSlowed() uint32 {
 	return 0
 }
 
+func (x *EnqueuePushResponse) GetHandoffs() []*PushHandoff {
+	if x != nil {
+		return x.Handoffs
+	}
+	return nil
+}
+
+// A PushHandoff is a notification that is recorded as shown before it is sent. If it is not accepted promptly, the
+// service must call RecordResult with REQUEUED.
+type PushHandoff struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Composed      *ComposePushResponse   `protobuf:"bytes,1,opt,name=composed,proto3" json:"composed,omitempty"`
+	Queued        *PushNotice            `protobuf:"bytes,2,opt,name=queued,proto3" json:"queued,omitempty"` // The notice as it would be in the queue. Pass it with REQUEUED.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushHandoff) Reset() {
+	*x = PushHandoff{}
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushHandoff) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushHandoff) ProtoMessage() {}
+
+func (x *PushHandoff) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushHandoff.ProtoReflect.Descriptor instead.
+func (*PushHandoff) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *PushHandoff) GetComposed() *ComposePushResponse {
+	if x != nil {
+		return x.Composed
+	}
+	return nil
+}
+
+func (x *PushHandoff) GetQueued() *PushNotice {
+	if x != nil {
+		return x.Queued
+	}
+	return nil
+}
+
 // A PushTarget is a device with a notification ready to send. Its fields come from the device's PushToken.
 type PushTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1638,7 +1788,7 @@ type PushTarget struct {
 
 func (x *PushTarget) Reset() {
 	*x = PushTarget{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1800,7 @@ func (x *PushTarget) String() string {
 func (*PushTarget) ProtoMessage() {}
 
 func (x *PushTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1813,7 @@ func (x *PushTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushTarget.ProtoReflect.Descriptor instead.
 func (*PushTarget) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PushTarget) GetDeviceId() string {
@@ -1696,7 +1846,7 @@ type DuePushRequest struct {
 
 func (x *DuePushRequest) Reset() {
 	*x = DuePushRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1858,7 @@ func (x *DuePushRequest) String() string {
 func (*DuePushRequest) ProtoMessage() {}
 
 func (x *DuePushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1871,7 @@ func (x *DuePushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DuePushRequest.ProtoReflect.Descriptor instead.
 func (*DuePushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DuePushRequest) GetUser() uint64 {
@@ -1741,7 +1891,7 @@ type DuePushResponse struct {
 
 func (x *DuePushResponse) Reset() {
 	*x = DuePushResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1903,7 @@ func (x *DuePushResponse) String() string {
 func (*DuePushResponse) ProtoMessage() {}
 
 func (x *DuePushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1916,7 @@ func (x *DuePushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DuePushResponse.ProtoReflect.Descriptor instead.
 func (*DuePushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DuePushResponse) GetUserId() string {
@@ -1793,7 +1943,7 @@ type ComposePushRequest struct {
 
 func (x *ComposePushRequest) Reset() {
 	*x = ComposePushRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1955,7 @@ func (x *ComposePushRequest) String() string {
 func (*ComposePushRequest) ProtoMessage() {}
 
 func (x *ComposePushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1968,7 @@ func (x *ComposePushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePushRequest.ProtoReflect.Descriptor instead.
 func (*ComposePushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ComposePushRequest) GetDeviceId() string {
@@ -1852,7 +2002,7 @@ type ComposePushResponse struct {
 
 func (x *ComposePushResponse) Reset() {
 	*x = ComposePushResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +2014,7 @@ func (x *ComposePushResponse) String() string {
 func (*ComposePushResponse) ProtoMessage() {}
 
 func (x *ComposePushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +2027,7 @@ func (x *ComposePushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePushResponse.ProtoReflect.Descriptor instead.
 func (*ComposePushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ComposePushResponse) GetNotice() *PushNotice {
@@ -1949,7 +2099,7 @@ type RecordPushResultRequest struct {
 	Notice            *PushNotice                     `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"` // The notice that Compose returned.
 	TokenTurn         uint64                          `protobuf:"varint,3,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
 	Outcome           RecordPushResultRequest_Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=kith.v1.RecordPushResultRequest_Outcome" json:"outcome,omitempty"`
-	Seq               uint64                          `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // For SHOWN, the notification's seq.
+	Seq               uint64                          `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // For SHOWN and REQUEUED, the notification's seq.
 	RetryAfterSeconds uint32                          `protobuf:"varint,6,opt,name=retry_after_seconds,json=retryAfterSeconds,proto3" json:"retry_after_seconds,omitempty"` // For FAILED, the delay that the provider requested.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -1957,7 +2107,7 @@ type RecordPushResultRequest struct {
 
 func (x *RecordPushResultRequest) Reset() {
 	*x = RecordPushResultRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1969,7 +2119,7 @@ func (x *RecordPushResultRequest) String() string {
 func (*RecordPushResultRequest) ProtoMessage() {}
 
 func (x *RecordPushResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1982,7 +2132,7 @@ func (x *RecordPushResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPushResultRequest.ProtoReflect.Descriptor instead.
 func (*RecordPushResultRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RecordPushResultRequest) GetDeviceId() string {
@@ -2036,7 +2186,7 @@ type RecordPushResultResponse struct {
 
 func (x *RecordPushResultResponse) Reset() {
 	*x = RecordPushResultResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2198,7 @@ func (x *RecordPushResultResponse) String() string {
 func (*RecordPushResultResponse) ProtoMessage() {}
 
 func (x *RecordPushResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2211,7 @@ func (x *RecordPushResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPushResultResponse.ProtoReflect.Descriptor instead.
 func (*RecordPushResultResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RecordPushResultResponse) GetMore() bool {
@@ -2080,7 +2230,7 @@ type ReviewPushRequest struct {
 
 func (x *ReviewPushRequest) Reset() {
 	*x = ReviewPushRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +2242,7 @@ func (x *ReviewPushRequest) String() string {
 func (*ReviewPushRequest) ProtoMessage() {}
 
 func (x *ReviewPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2255,7 @@ func (x *ReviewPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushRequest.ProtoReflect.Descriptor instead.
 func (*ReviewPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReviewPushRequest) GetConversationId() uint64 {
@@ -2123,7 +2273,7 @@ type ReviewPushResponse struct {
 
 func (x *ReviewPushResponse) Reset() {
 	*x = ReviewPushResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2285,7 @@ func (x *ReviewPushResponse) String() string {
 func (*ReviewPushResponse) ProtoMessage() {}
 
 func (x *ReviewPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2298,7 @@ func (x *ReviewPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushResponse.ProtoReflect.Descriptor instead.
 func (*ReviewPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{35}
 }
 
 type ReviewPushesRequest struct {
@@ -2160,7 +2310,7 @@ type ReviewPushesRequest struct {
 
 func (x *ReviewPushesRequest) Reset() {
 	*x = ReviewPushesRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2322,7 @@ func (x *ReviewPushesRequest) String() string {
 func (*ReviewPushesRequest) ProtoMessage() {}
 
 func (x *ReviewPushesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2335,7 @@ func (x *ReviewPushesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewPushesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReviewPushesRequest) GetAfter() uint64 {
@@ -2203,7 +2353,7 @@ type ReviewPushesResponse struct {
 
 func (x *ReviewPushesResponse) Reset() {
 	*x = ReviewPushesResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2365,7 @@ func (x *ReviewPushesResponse) String() string {
 func (*ReviewPushesResponse) ProtoMessage() {}
 
 func (x *ReviewPushesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2378,7 @@ func (x *ReviewPushesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewPushesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{37}
 }
 
 type RemindPushRequest struct {
@@ -2240,7 +2390,7 @@ type RemindPushRequest struct {
 
 func (x *RemindPushRequest) Reset() {
 	*x = RemindPushRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2252,7 +2402,7 @@ func (x *RemindPushRequest) String() string {
 func (*RemindPushRequest) ProtoMessage() {}
 
 func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2265,7 +2415,7 @@ func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindPushRequest.ProtoReflect.Descriptor instead.
 func (*RemindPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RemindPushRequest) GetDeviceId() string {
@@ -2283,7 +2433,7 @@ type RemindPushResponse struct {
 
 func (x *RemindPushResponse) Reset() {
 	*x = RemindPushResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2445,7 @@ func (x *RemindPushResponse) String() string {
 func (*RemindPushResponse) ProtoMessage() {}
 
 func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,19 +2458,20 @@ func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindPushResponse.ProtoReflect.Descriptor instead.
 func (*RemindPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{39}
 }
 
 type PushReachableRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	Name          bool                   `protobuf:"varint,2,opt,name=name,proto3" json:"name,omitempty"` // Asks for `name` instead of the other fields.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PushReachableRequest) Reset() {
 	*x = PushReachableRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2483,7 @@ func (x *PushReachableRequest) String() string {
 func (*PushReachableRequest) ProtoMessage() {}
 
 func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2496,7 @@ func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReachableRequest.ProtoReflect.Descriptor instead.
 func (*PushReachableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PushReachableRequest) GetUser() uint64 {
@@ -2355,16 +2506,25 @@ func (x *PushReachableRequest) GetUser() uint64 {
 	return 0
 }
 
+func (x *PushReachableRequest) GetName() bool {
+	if x != nil {
+		return x.Name
+	}
+	return false
+}
+
 type PushReachableResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	UserSeq       uint64                 `protobuf:"varint,2,opt,name=user_seq,json=userSeq,proto3" json:"user_seq,omitempty"` // The last seq of the user's own log.
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                       // The user's display name, or empty if it depends on the viewer.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PushReachableResponse) Reset() {
 	*x = PushReachableResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2376,7 +2536,7 @@ func (x *PushReachableResponse) String() string {
 func (*PushReachableResponse) ProtoMessage() {}
 
 func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2389,12 +2549,26 @@ func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReachableResponse.ProtoReflect.Descriptor instead.
 func (*PushReachableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PushReachableResponse) GetUserId() string {
 	if x != nil {
 		return x.UserId
+	}
+	return ""
+}
+
+func (x *PushReachableResponse) GetUserSeq() uint64 {
+	if x != nil {
+		return x.UserSeq
+	}
+	return 0
+}
+
+func (x *PushReachableResponse) GetName() string {
+	if x != nil {
+		return x.Name
 	}
 	return ""
 }
@@ -2411,7 +2585,7 @@ type PushPeekRequest struct {
 
 func (x *PushPeekRequest) Reset() {
 	*x = PushPeekRequest{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2597,7 @@ func (x *PushPeekRequest) String() string {
 func (*PushPeekRequest) ProtoMessage() {}
 
 func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2610,7 @@ func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekRequest.ProtoReflect.Descriptor instead.
 func (*PushPeekRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PushPeekRequest) GetConversationId() uint64 {
@@ -2481,16 +2655,18 @@ type PushPeekResponse struct {
 	// The seqs in `shown` whose deletion would not be pushed to the caller, because the conversation is
 	// large.
 	Unheard       []uint64                    `protobuf:"varint,9,rep,packed,name=unheard,proto3" json:"unheard,omitempty"`
-	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`                       // The edited messages in `shown`, with only `seq` and `edited` set.
-	ParentId      uint64                      `protobuf:"varint,10,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // For a thread, the ID of its tribe or page.
-	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`                        // For a channel with unsigned posts, its owner, who counts as their author for blocking.
+	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`                            // The edited messages in `shown`, with only `seq` and `edited` set.
+	ParentId      uint64                      `protobuf:"varint,10,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`      // For a thread, the ID of its tribe or page.
+	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`                             // For a channel with unsigned posts, its owner, who counts as their author for blocking.
+	Sender        string                      `protobuf:"bytes,12,opt,name=sender,proto3" json:"sender,omitempty"`                           // The user whom a notification of the first of `messages` names.
+	SenderName    string                      `protobuf:"bytes,13,opt,name=sender_name,json=senderName,proto3" json:"sender_name,omitempty"` // That user's name, as in PushReachableResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PushPeekResponse) Reset() {
 	*x = PushPeekResponse{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2678,7 @@ func (x *PushPeekResponse) String() string {
 func (*PushPeekResponse) ProtoMessage() {}
 
 func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2691,7 @@ func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekResponse.ProtoReflect.Descriptor instead.
 func (*PushPeekResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PushPeekResponse) GetType() Conversation_Type {
@@ -2595,6 +2771,20 @@ func (x *PushPeekResponse) GetOwner() string {
 	return ""
 }
 
+func (x *PushPeekResponse) GetSender() string {
+	if x != nil {
+		return x.Sender
+	}
+	return ""
+}
+
+func (x *PushPeekResponse) GetSenderName() string {
+	if x != nil {
+		return x.SenderName
+	}
+	return ""
+}
+
 // PushChanged is sent to the user's devices when the notification settings change or a push token is
 // deleted. Call Push.Get to get the new state.
 type PushChanged struct {
@@ -2605,7 +2795,7 @@ type PushChanged struct {
 
 func (x *PushChanged) Reset() {
 	*x = PushChanged{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2617,7 +2807,7 @@ func (x *PushChanged) String() string {
 func (*PushChanged) ProtoMessage() {}
 
 func (x *PushChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2630,7 +2820,7 @@ func (x *PushChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushChanged.ProtoReflect.Descriptor instead.
 func (*PushChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{44}
 }
 
 // PushRegistered is sent to the user's devices when one of them registers or renews a push token.
@@ -2643,7 +2833,7 @@ type PushRegistered struct {
 
 func (x *PushRegistered) Reset() {
 	*x = PushRegistered{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2655,7 +2845,7 @@ func (x *PushRegistered) String() string {
 func (*PushRegistered) ProtoMessage() {}
 
 func (x *PushRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2668,7 +2858,7 @@ func (x *PushRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRegistered.ProtoReflect.Descriptor instead.
 func (*PushRegistered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PushRegistered) GetDeviceId() string {
@@ -2687,7 +2877,7 @@ type PushDue struct {
 
 func (x *PushDue) Reset() {
 	*x = PushDue{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2699,7 +2889,7 @@ func (x *PushDue) String() string {
 func (*PushDue) ProtoMessage() {}
 
 func (x *PushDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2712,7 +2902,7 @@ func (x *PushDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushDue.ProtoReflect.Descriptor instead.
 func (*PushDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{46}
 }
 
 // PushGivenUp is emitted when the server drops an undelivered notification. Clients can ignore it.
@@ -2724,7 +2914,7 @@ type PushGivenUp struct {
 
 func (x *PushGivenUp) Reset() {
 	*x = PushGivenUp{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2926,7 @@ func (x *PushGivenUp) String() string {
 func (*PushGivenUp) ProtoMessage() {}
 
 func (x *PushGivenUp) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2939,7 @@ func (x *PushGivenUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushGivenUp.ProtoReflect.Descriptor instead.
 func (*PushGivenUp) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{47}
 }
 
 // PushSettings are a user's notification preferences. The zero values are the defaults. Hidden chats are never
@@ -2776,7 +2966,7 @@ type PushSettings struct {
 
 func (x *PushSettings) Reset() {
 	*x = PushSettings{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2978,7 @@ func (x *PushSettings) String() string {
 func (*PushSettings) ProtoMessage() {}
 
 func (x *PushSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +2991,7 @@ func (x *PushSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushSettings.ProtoReflect.Descriptor instead.
 func (*PushSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PushSettings) GetOff() bool {
@@ -2882,7 +3072,7 @@ type PushToken struct {
 
 func (x *PushToken) Reset() {
 	*x = PushToken{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +3084,7 @@ func (x *PushToken) String() string {
 func (*PushToken) ProtoMessage() {}
 
 func (x *PushToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3097,7 @@ func (x *PushToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushToken.ProtoReflect.Descriptor instead.
 func (*PushToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PushToken) GetProvider() PushAddress_Provider {
@@ -2956,7 +3146,7 @@ type PushForeground struct {
 
 func (x *PushForeground) Reset() {
 	*x = PushForeground{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3158,7 @@ func (x *PushForeground) String() string {
 func (*PushForeground) ProtoMessage() {}
 
 func (x *PushForeground) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3171,7 @@ func (x *PushForeground) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushForeground.ProtoReflect.Descriptor instead.
 func (*PushForeground) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PushForeground) GetDevice() string {
@@ -3011,7 +3201,7 @@ type PushHolder struct {
 
 func (x *PushHolder) Reset() {
 	*x = PushHolder{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3213,7 @@ func (x *PushHolder) String() string {
 func (*PushHolder) ProtoMessage() {}
 
 func (x *PushHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3226,7 @@ func (x *PushHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushHolder.ProtoReflect.Descriptor instead.
 func (*PushHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PushHolder) GetUserId() string {
@@ -3069,7 +3259,7 @@ type PushNotifyAll struct {
 
 func (x *PushNotifyAll) Reset() {
 	*x = PushNotifyAll{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3081,7 +3271,7 @@ func (x *PushNotifyAll) String() string {
 func (*PushNotifyAll) ProtoMessage() {}
 
 func (x *PushNotifyAll) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3094,7 +3284,7 @@ func (x *PushNotifyAll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotifyAll.ProtoReflect.Descriptor instead.
 func (*PushNotifyAll) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{52}
 }
 
 // A PushQueue tracks a device's displayed and pending notifications. It stores no text; the text is read
@@ -3114,7 +3304,7 @@ type PushQueue struct {
 
 func (x *PushQueue) Reset() {
 	*x = PushQueue{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3316,7 @@ func (x *PushQueue) String() string {
 func (*PushQueue) ProtoMessage() {}
 
 func (x *PushQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3329,7 @@ func (x *PushQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushQueue.ProtoReflect.Descriptor instead.
 func (*PushQueue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PushQueue) GetNotices() []*PushNotice {
@@ -3213,13 +3403,14 @@ type PushNotice struct {
 	Alert          PushNotice_SecurityAlert `protobuf:"varint,16,opt,name=alert,proto3,enum=kith.v1.PushNotice_SecurityAlert" json:"alert,omitempty"`
 	Person         PersonNotice_Kind        `protobuf:"varint,17,opt,name=person,proto3,enum=kith.v1.PersonNotice_Kind" json:"person,omitempty"` // If set, the seqs are those of the person notices of this kind.
 	Ring           *PushRing                `protobuf:"bytes,18,opt,name=ring,proto3" json:"ring,omitempty"`                                     // If set, the notice is for the conversation's latest call.
+	HandedTo       uint32                   `protobuf:"fixed32,19,opt,name=handed_to,json=handedTo,proto3" json:"handed_to,omitempty"`           // If `shown` was recorded for a PushHandoff, the `run` of the service that took it.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PushNotice) Reset() {
 	*x = PushNotice{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3231,7 +3422,7 @@ func (x *PushNotice) String() string {
 func (*PushNotice) ProtoMessage() {}
 
 func (x *PushNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3244,7 +3435,7 @@ func (x *PushNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotice.ProtoReflect.Descriptor instead.
 func (*PushNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PushNotice) GetConversationId() uint64 {
@@ -3373,6 +3564,13 @@ func (x *PushNotice) GetRing() *PushRing {
 	return nil
 }
 
+func (x *PushNotice) GetHandedTo() uint32 {
+	if x != nil {
+		return x.HandedTo
+	}
+	return 0
+}
+
 // A PushRing is an incoming call. Its fields come from CallStarted.
 type PushRing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3386,7 +3584,7 @@ type PushRing struct {
 
 func (x *PushRing) Reset() {
 	*x = PushRing{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3596,7 @@ func (x *PushRing) String() string {
 func (*PushRing) ProtoMessage() {}
 
 func (x *PushRing) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3609,7 @@ func (x *PushRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRing.ProtoReflect.Descriptor instead.
 func (*PushRing) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PushRing) GetCallId() uint64 {
@@ -3454,7 +3652,7 @@ type PushRetracted struct {
 
 func (x *PushRetracted) Reset() {
 	*x = PushRetracted{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3466,7 +3664,7 @@ func (x *PushRetracted) String() string {
 func (*PushRetracted) ProtoMessage() {}
 
 func (x *PushRetracted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3479,7 +3677,7 @@ func (x *PushRetracted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRetracted.ProtoReflect.Descriptor instead.
 func (*PushRetracted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PushRetracted) GetMembers() []uint32 {
@@ -3513,7 +3711,7 @@ type PushPeekResponse_Message struct {
 
 func (x *PushPeekResponse_Message) Reset() {
 	*x = PushPeekResponse_Message{}
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3723,7 @@ func (x *PushPeekResponse_Message) String() string {
 func (*PushPeekResponse_Message) ProtoMessage() {}
 
 func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3736,7 @@ func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekResponse_Message.ProtoReflect.Descriptor instead.
 func (*PushPeekResponse_Message) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{41, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *PushPeekResponse_Message) GetSeq() uint64 {
@@ -3693,16 +3891,27 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x14PushReceiversRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12)\n" +
 	"\x04news\x18\x02 \x01(\v2\x15.kith.v1.PushLogRangeR\x04news\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\x04R\x06cursor\"J\n" +
-	"\x15PushReceiversResponse\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\x04R\x06cursor\"h\n" +
+	"\x06cursor\x18\x03 \x01(\x04R\x06cursor\"j\n" +
+	"\x15PushReceiversResponse\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\x04R\x06cursor\x123\n" +
+	"\treceivers\x18\x03 \x03(\v2\x15.kith.v1.PushReceiverR\treceiversJ\x04\b\x01\x10\x02\"q\n" +
+	"\fPushReceiver\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
+	"\buser_seq\x18\x02 \x01(\x04R\auserSeq\x12-\n" +
+	"\x04peek\x18\x03 \x01(\v2\x19.kith.v1.PushPeekResponseR\x04peek\"\xc8\x01\n" +
 	"\x12EnqueuePushRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12)\n" +
-	"\x04news\x18\x02 \x01(\v2\x15.kith.v1.PushLogRangeR\x04news\"T\n" +
+	"\x04news\x18\x02 \x01(\v2\x15.kith.v1.PushLogRangeR\x04news\x121\n" +
+	"\breceiver\x18\x03 \x01(\v2\x15.kith.v1.PushReceiverR\breceiver\x12\x10\n" +
+	"\x03run\x18\x04 \x01(\aR\x03run\x12\x19\n" +
+	"\bhand_off\x18\x05 \x01(\bR\ahandOff\"\x86\x01\n" +
 	"\x13EnqueuePushResponse\x12%\n" +
 	"\x03due\x18\x01 \x03(\v2\x13.kith.v1.PushTargetR\x03due\x12\x16\n" +
-	"\x06slowed\x18\x02 \x01(\rR\x06slowed\"~\n" +
+	"\x06slowed\x18\x02 \x01(\rR\x06slowed\x120\n" +
+	"\bhandoffs\x18\x03 \x03(\v2\x14.kith.v1.PushHandoffR\bhandoffs\"t\n" +
+	"\vPushHandoff\x128\n" +
+	"\bcomposed\x18\x01 \x01(\v2\x1c.kith.v1.ComposePushResponseR\bcomposed\x12+\n" +
+	"\x06queued\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06queued\"~\n" +
 	"\n" +
 	"PushTarget\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x129\n" +
@@ -3728,7 +3937,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\x12\x1f\n" +
 	"\vttl_seconds\x18\n" +
 	" \x01(\rR\n" +
-	"ttlSecondsJ\x04\b\b\x10\t\"\xe9\x02\n" +
+	"ttlSecondsJ\x04\b\b\x10\t\"\xf7\x02\n" +
 	"\x17RecordPushResultRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12+\n" +
 	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12\x1d\n" +
@@ -3736,7 +3945,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"token_turn\x18\x03 \x01(\x04R\ttokenTurn\x12B\n" +
 	"\aoutcome\x18\x04 \x01(\x0e2(.kith.v1.RecordPushResultRequest.OutcomeR\aoutcome\x12\x10\n" +
 	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12.\n" +
-	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"_\n" +
+	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"m\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05SHOWN\x10\x01\x12\r\n" +
@@ -3744,7 +3953,8 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
 	"\x06FAILED\x10\x03\x12\b\n" +
 	"\x04DEAD\x10\x04\x12\v\n" +
-	"\aREFUSED\x10\x05\".\n" +
+	"\aREFUSED\x10\x05\x12\f\n" +
+	"\bREQUEUED\x10\x06\".\n" +
 	"\x18RecordPushResultResponse\x12\x12\n" +
 	"\x04more\x18\x01 \x01(\bR\x04more\"<\n" +
 	"\x11ReviewPushRequest\x12'\n" +
@@ -3755,16 +3965,19 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x14ReviewPushesResponse\"0\n" +
 	"\x11RemindPushRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x14\n" +
-	"\x12RemindPushResponse\"*\n" +
+	"\x12RemindPushResponse\">\n" +
 	"\x14PushReachableRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"0\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\bR\x04name\"_\n" +
 	"\x15PushReachableResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x80\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
+	"\buser_seq\x18\x02 \x01(\x04R\auserSeq\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\x80\x01\n" +
 	"\x0fPushPeekRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xd7\x04\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\x90\x05\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3777,7 +3990,10 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x12\x1b\n" +
 	"\tparent_id\x18\n" +
 	" \x01(\x04R\bparentId\x12\x14\n" +
-	"\x05owner\x18\v \x01(\tR\x05owner\x1a\xda\x01\n" +
+	"\x05owner\x18\v \x01(\tR\x05owner\x12\x16\n" +
+	"\x06sender\x18\f \x01(\tR\x06sender\x12\x1f\n" +
+	"\vsender_name\x18\r \x01(\tR\n" +
+	"senderName\x1a\xda\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
@@ -3837,7 +4053,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xbe\x06\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xdb\x06\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3859,7 +4075,8 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\x127\n" +
 	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\x122\n" +
 	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\x12%\n" +
-	"\x04ring\x18\x12 \x01(\v2\x11.kith.v1.PushRingR\x04ring\"\xee\x01\n" +
+	"\x04ring\x18\x12 \x01(\v2\x11.kith.v1.PushRingR\x04ring\x12\x1b\n" +
+	"\thanded_to\x18\x13 \x01(\aR\bhandedTo\"\xee\x01\n" +
 	"\rSecurityAlert\x12\x1e\n" +
 	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05STAFF\x10\x1e\x12\v\n" +
@@ -3926,7 +4143,7 @@ func file_actors_feature_messaging_push_push_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messaging_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_actors_feature_messaging_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_actors_feature_messaging_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_actors_feature_messaging_push_push_proto_goTypes = []any{
 	(PushAddress_Provider)(0),            // 0: kith.v1.PushAddress.Provider
 	(RecordPushResultRequest_Outcome)(0), // 1: kith.v1.RecordPushResultRequest.Outcome
@@ -3955,115 +4172,123 @@ var file_actors_feature_messaging_push_push_proto_goTypes = []any{
 	(*PushLogRange)(nil),                 // 24: kith.v1.PushLogRange
 	(*PushReceiversRequest)(nil),         // 25: kith.v1.PushReceiversRequest
 	(*PushReceiversResponse)(nil),        // 26: kith.v1.PushReceiversResponse
-	(*EnqueuePushRequest)(nil),           // 27: kith.v1.EnqueuePushRequest
-	(*EnqueuePushResponse)(nil),          // 28: kith.v1.EnqueuePushResponse
-	(*PushTarget)(nil),                   // 29: kith.v1.PushTarget
-	(*DuePushRequest)(nil),               // 30: kith.v1.DuePushRequest
-	(*DuePushResponse)(nil),              // 31: kith.v1.DuePushResponse
-	(*ComposePushRequest)(nil),           // 32: kith.v1.ComposePushRequest
-	(*ComposePushResponse)(nil),          // 33: kith.v1.ComposePushResponse
-	(*RecordPushResultRequest)(nil),      // 34: kith.v1.RecordPushResultRequest
-	(*RecordPushResultResponse)(nil),     // 35: kith.v1.RecordPushResultResponse
-	(*ReviewPushRequest)(nil),            // 36: kith.v1.ReviewPushRequest
-	(*ReviewPushResponse)(nil),           // 37: kith.v1.ReviewPushResponse
-	(*ReviewPushesRequest)(nil),          // 38: kith.v1.ReviewPushesRequest
-	(*ReviewPushesResponse)(nil),         // 39: kith.v1.ReviewPushesResponse
-	(*RemindPushRequest)(nil),            // 40: kith.v1.RemindPushRequest
-	(*RemindPushResponse)(nil),           // 41: kith.v1.RemindPushResponse
-	(*PushReachableRequest)(nil),         // 42: kith.v1.PushReachableRequest
-	(*PushReachableResponse)(nil),        // 43: kith.v1.PushReachableResponse
-	(*PushPeekRequest)(nil),              // 44: kith.v1.PushPeekRequest
-	(*PushPeekResponse)(nil),             // 45: kith.v1.PushPeekResponse
-	(*PushChanged)(nil),                  // 46: kith.v1.PushChanged
-	(*PushRegistered)(nil),               // 47: kith.v1.PushRegistered
-	(*PushDue)(nil),                      // 48: kith.v1.PushDue
-	(*PushGivenUp)(nil),                  // 49: kith.v1.PushGivenUp
-	(*PushSettings)(nil),                 // 50: kith.v1.PushSettings
-	(*PushToken)(nil),                    // 51: kith.v1.PushToken
-	(*PushForeground)(nil),               // 52: kith.v1.PushForeground
-	(*PushHolder)(nil),                   // 53: kith.v1.PushHolder
-	(*PushNotifyAll)(nil),                // 54: kith.v1.PushNotifyAll
-	(*PushQueue)(nil),                    // 55: kith.v1.PushQueue
-	(*PushNotice)(nil),                   // 56: kith.v1.PushNotice
-	(*PushRing)(nil),                     // 57: kith.v1.PushRing
-	(*PushRetracted)(nil),                // 58: kith.v1.PushRetracted
-	(*PushPeekResponse_Message)(nil),     // 59: kith.v1.PushPeekResponse.Message
-	(Conversation_Type)(0),               // 60: kith.v1.Conversation.Type
-	(PersonNotice_Kind)(0),               // 61: kith.v1.PersonNotice.Kind
+	(*PushReceiver)(nil),                 // 27: kith.v1.PushReceiver
+	(*EnqueuePushRequest)(nil),           // 28: kith.v1.EnqueuePushRequest
+	(*EnqueuePushResponse)(nil),          // 29: kith.v1.EnqueuePushResponse
+	(*PushHandoff)(nil),                  // 30: kith.v1.PushHandoff
+	(*PushTarget)(nil),                   // 31: kith.v1.PushTarget
+	(*DuePushRequest)(nil),               // 32: kith.v1.DuePushRequest
+	(*DuePushResponse)(nil),              // 33: kith.v1.DuePushResponse
+	(*ComposePushRequest)(nil),           // 34: kith.v1.ComposePushRequest
+	(*ComposePushResponse)(nil),          // 35: kith.v1.ComposePushResponse
+	(*RecordPushResultRequest)(nil),      // 36: kith.v1.RecordPushResultRequest
+	(*RecordPushResultResponse)(nil),     // 37: kith.v1.RecordPushResultResponse
+	(*ReviewPushRequest)(nil),            // 38: kith.v1.ReviewPushRequest
+	(*ReviewPushResponse)(nil),           // 39: kith.v1.ReviewPushResponse
+	(*ReviewPushesRequest)(nil),          // 40: kith.v1.ReviewPushesRequest
+	(*ReviewPushesResponse)(nil),         // 41: kith.v1.ReviewPushesResponse
+	(*RemindPushRequest)(nil),            // 42: kith.v1.RemindPushRequest
+	(*RemindPushResponse)(nil),           // 43: kith.v1.RemindPushResponse
+	(*PushReachableRequest)(nil),         // 44: kith.v1.PushReachableRequest
+	(*PushReachableResponse)(nil),        // 45: kith.v1.PushReachableResponse
+	(*PushPeekRequest)(nil),              // 46: kith.v1.PushPeekRequest
+	(*PushPeekResponse)(nil),             // 47: kith.v1.PushPeekResponse
+	(*PushChanged)(nil),                  // 48: kith.v1.PushChanged
+	(*PushRegistered)(nil),               // 49: kith.v1.PushRegistered
+	(*PushDue)(nil),                      // 50: kith.v1.PushDue
+	(*PushGivenUp)(nil),                  // 51: kith.v1.PushGivenUp
+	(*PushSettings)(nil),                 // 52: kith.v1.PushSettings
+	(*PushToken)(nil),                    // 53: kith.v1.PushToken
+	(*PushForeground)(nil),               // 54: kith.v1.PushForeground
+	(*PushHolder)(nil),                   // 55: kith.v1.PushHolder
+	(*PushNotifyAll)(nil),                // 56: kith.v1.PushNotifyAll
+	(*PushQueue)(nil),                    // 57: kith.v1.PushQueue
+	(*PushNotice)(nil),                   // 58: kith.v1.PushNotice
+	(*PushRing)(nil),                     // 59: kith.v1.PushRing
+	(*PushRetracted)(nil),                // 60: kith.v1.PushRetracted
+	(*PushPeekResponse_Message)(nil),     // 61: kith.v1.PushPeekResponse.Message
+	(Conversation_Type)(0),               // 62: kith.v1.Conversation.Type
+	(PersonNotice_Kind)(0),               // 63: kith.v1.PersonNotice.Kind
 }
 var file_actors_feature_messaging_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
 	0,  // 1: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
-	50, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
+	52, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
 	0,  // 3: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
 	5,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
-	50, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
+	52, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
 	24, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushLogRange
-	24, // 7: kith.v1.EnqueuePushRequest.news:type_name -> kith.v1.PushLogRange
-	29, // 8: kith.v1.EnqueuePushResponse.due:type_name -> kith.v1.PushTarget
-	0,  // 9: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
-	29, // 10: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
-	56, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
-	4,  // 12: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
-	5,  // 13: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
-	29, // 14: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
-	56, // 15: kith.v1.RecordPushResultRequest.notice:type_name -> kith.v1.PushNotice
-	1,  // 16: kith.v1.RecordPushResultRequest.outcome:type_name -> kith.v1.RecordPushResultRequest.Outcome
-	60, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
-	59, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	59, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
-	60, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
-	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	61, // 22: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
-	0,  // 23: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	56, // 24: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
-	2,  // 25: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
-	3,  // 26: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
-	61, // 27: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
-	57, // 28: kith.v1.PushNotice.ring:type_name -> kith.v1.PushRing
-	6,  // 29: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	8,  // 30: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	10, // 31: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	12, // 32: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	14, // 33: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	16, // 34: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
-	18, // 35: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
-	20, // 36: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
-	22, // 37: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
-	25, // 38: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	27, // 39: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
-	30, // 40: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	32, // 41: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	34, // 42: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
-	40, // 43: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	36, // 44: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
-	38, // 45: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
-	42, // 46: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	44, // 47: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	7,  // 48: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	9,  // 49: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	11, // 50: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	13, // 51: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	15, // 52: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	17, // 53: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
-	19, // 54: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
-	21, // 55: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
-	23, // 56: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
-	26, // 57: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	28, // 58: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
-	31, // 59: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	33, // 60: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	35, // 61: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
-	41, // 62: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	37, // 63: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
-	39, // 64: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
-	43, // 65: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	45, // 66: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	48, // [48:67] is the sub-list for method output_type
-	29, // [29:48] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	27, // 7: kith.v1.PushReceiversResponse.receivers:type_name -> kith.v1.PushReceiver
+	47, // 8: kith.v1.PushReceiver.peek:type_name -> kith.v1.PushPeekResponse
+	24, // 9: kith.v1.EnqueuePushRequest.news:type_name -> kith.v1.PushLogRange
+	27, // 10: kith.v1.EnqueuePushRequest.receiver:type_name -> kith.v1.PushReceiver
+	31, // 11: kith.v1.EnqueuePushResponse.due:type_name -> kith.v1.PushTarget
+	30, // 12: kith.v1.EnqueuePushResponse.handoffs:type_name -> kith.v1.PushHandoff
+	35, // 13: kith.v1.PushHandoff.composed:type_name -> kith.v1.ComposePushResponse
+	58, // 14: kith.v1.PushHandoff.queued:type_name -> kith.v1.PushNotice
+	0,  // 15: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
+	31, // 16: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
+	58, // 17: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
+	4,  // 18: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
+	5,  // 19: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
+	31, // 20: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
+	58, // 21: kith.v1.RecordPushResultRequest.notice:type_name -> kith.v1.PushNotice
+	1,  // 22: kith.v1.RecordPushResultRequest.outcome:type_name -> kith.v1.RecordPushResultRequest.Outcome
+	62, // 23: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	61, // 24: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	61, // 25: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
+	62, // 26: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	2,  // 27: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
+	63, // 28: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
+	0,  // 29: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
+	58, // 30: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	2,  // 31: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
+	3,  // 32: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
+	63, // 33: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
+	59, // 34: kith.v1.PushNotice.ring:type_name -> kith.v1.PushRing
+	6,  // 35: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	8,  // 36: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	10, // 37: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	12, // 38: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	14, // 39: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	16, // 40: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
+	18, // 41: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
+	20, // 42: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
+	22, // 43: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
+	25, // 44: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	28, // 45: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
+	32, // 46: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	34, // 47: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	36, // 48: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
+	42, // 49: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	38, // 50: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
+	40, // 51: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
+	44, // 52: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	46, // 53: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	7,  // 54: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	9,  // 55: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	11, // 56: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	13, // 57: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	15, // 58: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	17, // 59: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
+	19, // 60: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
+	21, // 61: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
+	23, // 62: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
+	26, // 63: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	29, // 64: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
+	33, // 65: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	35, // 66: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	37, // 67: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
+	43, // 68: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	39, // 69: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
+	41, // 70: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
+	45, // 71: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	47, // 72: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	54, // [54:73] is the sub-list for method output_type
+	35, // [35:54] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messaging_push_push_proto_init() }
@@ -4080,7 +4305,7 @@ func file_actors_feature_messaging_push_push_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_push_push_proto_rawDesc), len(file_actors_feature_messaging_push_push_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

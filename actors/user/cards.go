@@ -92,13 +92,20 @@ func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest)
 	if card.Blocked { // A blocked user could send messages through their bio. The name is kept to identify them.
 		card.Bio = ""
 	}
-	if c := contact(v, other.Caller); c != nil {
-		card.ContactName = &pb.ContactName{FirstName: c.FirstName, LastName: c.LastName}
-	}
+	card.ContactName = ContactName(v, other.Caller)
 	if !May(v, other, pb.PrivacyAction_SEE_PRESENCE).Allowed {
 		card.Presence = ApproximatePresence(v.Now(), card.Presence)
 	}
 	return card
+}
+
+// ContactName returns the name under which the user has saved another user, or nil.
+func ContactName(v entity.Viewer, other entity.Caller) *pb.ContactName {
+	c := contact(v, other)
+	if c == nil {
+		return nil
+	}
+	return &pb.ContactName{FirstName: c.FirstName, LastName: c.LastName}
 }
 
 // ApproximatePresence reduces p to a coarse value, such as "recently", for viewers who may not see the

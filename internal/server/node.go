@@ -298,7 +298,7 @@ func headroomOf(free, minFree int64, isApp bool) int64 {
 }
 
 // commitDelay is too short to notice in a read receipt or a typing indicator. See host.Config.CommitDelay.
-const commitDelay = 10 * time.Millisecond
+const commitDelay = 25 * time.Millisecond
 
 func (n *Node) stopHost(ctx context.Context) error {
 	n.background.Wait()

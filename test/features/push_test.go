@@ -3,6 +3,7 @@ package features_test
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -28,10 +29,15 @@ type pushFixture struct {
 	rules   policy.Policy
 	rung    int             // notifications with a sound
 	tags    map[string]bool // tags of all notifications
+
+	serviceRun     uint32
+	afterReceivers func()
 }
 
 func newPushFixture(t *testing.T, pol ...any) *pushFixture {
 	p := &pushFixture{server: newServer(t), news: map[uint64]*pb.PushLogRange{}, tags: map[string]bool{}}
+	p.serviceRun = 1
+	p.afterReceivers = func() {}
 	rules, _ := policy.Profile("dev")
 	rules.Push.FCM = true
 	for i := 0; i < len(pol); i += 2 {
@@ -123,20 +129,39 @@ func (p *pushFixture) onEvent(e *entity.Event) {
 	news.Through = e.Seq
 }
 
-// dueDevices runs one round of the push service. It returns the devices with pending pushes, as "user/device".
-func (p *pushFixture) dueDevices() (devices []string) {
+// dueDevices runs one round of a push service that queues every notification. It returns the devices with pending
+// pushes, as "user/device".
+func (p *pushFixture) dueDevices() []string {
+	p.T.Helper()
+	devices, _ := p.round(false)
+	return devices
+}
+
+// A userHandoff is a handoff with the ID of its user.
+type userHandoff struct {
+	*pb.PushHandoff
+	user string
+}
+
+// round runs one round of the push service.
+func (p *pushFixture) round(handOff bool) (devices []string, handoffs []userHandoff) {
 	p.T.Helper()
 	add := func(user string, due []*pb.PushTarget) {
 		for _, target := range due {
 			devices = append(devices, user+"/"+target.DeviceId)
 		}
 	}
-	for id, news := range p.news {
-		for req := (&pb.PushReceiversRequest{ConversationId: id, News: news}); ; {
+	for _, id := range slices.Sorted(maps.Keys(p.news)) {
+		for req := (&pb.PushReceiversRequest{ConversationId: id, News: p.news[id]}); ; {
 			page := p.runAsServer("", req).(*pb.PushReceiversResponse)
-			for _, user := range page.UserIds {
-				owed := p.runAsServer(user, &pb.EnqueuePushRequest{ConversationId: id, News: news}).(*pb.EnqueuePushResponse)
-				add(user, owed.Due)
+			p.afterReceivers()
+			for _, to := range page.Receivers {
+				enqueue := &pb.EnqueuePushRequest{ConversationId: id, News: req.News, Receiver: to, Run: p.serviceRun, HandOff: handOff}
+				owed := p.runAsServer(to.UserId, enqueue).(*pb.EnqueuePushResponse)
+				add(to.UserId, owed.Due)
+				for _, h := range owed.Handoffs {
+					handoffs = append(handoffs, userHandoff{h, to.UserId})
+				}
 				p.slowed += owed.Slowed
 			}
 			req.Cursor = page.Cursor
@@ -151,7 +176,42 @@ func (p *pushFixture) dueDevices() (devices []string) {
 	}
 	clear(p.news)
 	p.due = nil
-	return devices
+	return devices, handoffs
+}
+
+// requeue moves a handoff to its device's queue.
+func (p *pushFixture) requeue(h userHandoff) {
+	p.T.Helper()
+	p.runAsServer(h.user, &pb.RecordPushResultRequest{
+		DeviceId: h.Composed.Target.DeviceId,
+		Notice:   h.Queued,
+		Outcome:  pb.RecordPushResultRequest_REQUEUED,
+		Seq:      h.Composed.Notification.Seq,
+	})
+}
+
+// attempt returns a description of a composed push, and the result to record.
+func (p *pushFixture) attempt(who string, c *pb.ComposePushResponse) (texts []string, report *pb.RecordPushResultRequest) {
+	_, device, _ := strings.Cut(who, "/")
+	n := c.Notification
+	report = &pb.RecordPushResultRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: n.GetSeq()}
+	if n == nil {
+		return nil, report
+	}
+	text := fmt.Sprintf("%s|%s%s", n.Title, n.Body, c.Phrase)
+	report.Outcome = pb.RecordPushResultRequest_SHOWN
+	if n.Type == "retract" {
+		text = strings.TrimSpace("back " + c.Phrase)
+		report.Outcome = pb.RecordPushResultRequest_RETRACTED
+	}
+	if n.Silent {
+		text += " (silent)"
+	} else if n.Type == "show" {
+		p.rung++
+	}
+	p.tags[n.Tag] = true
+	report.Outcome = cmp.Or(p.outcome, report.Outcome)
+	return []string{strings.TrimPrefix(who+" "+text, "bob/phone ")}, report
 }
 
 // deliver sends the devices' pending pushes, and returns a description of each.
@@ -161,23 +221,8 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 		user, device, _ := strings.Cut(who, "/")
 		for more := true; more; {
 			c := p.runAsServer(user, &pb.ComposePushRequest{DeviceId: device}).(*pb.ComposePushResponse)
-			report := &pb.RecordPushResultRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.GetSeq()}
-			if n := c.Notification; n != nil {
-				text := fmt.Sprintf("%s|%s%s", n.Title, n.Body, c.Phrase)
-				report.Outcome = pb.RecordPushResultRequest_SHOWN
-				if n.Type == "retract" {
-					text = strings.TrimSpace("back " + c.Phrase)
-					report.Outcome = pb.RecordPushResultRequest_RETRACTED
-				}
-				if n.Silent {
-					text += " (silent)"
-				} else if n.Type == "show" {
-					p.rung++
-				}
-				p.tags[n.Tag] = true
-				all = append(all, strings.TrimPrefix(who+" "+text, "bob/phone "))
-				report.Outcome = cmp.Or(p.outcome, report.Outcome)
-			}
+			texts, report := p.attempt(who, c)
+			all = append(all, texts...)
 			more = p.runAsServer(user, report).(*pb.RecordPushResultResponse).More
 		}
 	}
@@ -185,8 +230,22 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 	return all
 }
 
-// deliverAll sends all pending pushes.
-func (p *pushFixture) deliverAll() { p.deliver(p.dueDevices()) }
+// deliverAll runs a round with handoffs, sends all pushes, and returns a description of each.
+func (p *pushFixture) deliverAll() (all []string) {
+	p.T.Helper()
+	devices, handoffs := p.round(true)
+	for _, h := range handoffs {
+		who := h.user + "/" + h.Composed.Target.DeviceId
+		texts, report := p.attempt(who, h.Composed)
+		all = append(all, texts...)
+		if p.outcome != 0 {
+			p.requeue(h)
+			p.runAsServer(h.user, report)
+			devices = append(devices, who)
+		}
+	}
+	return slices.Sorted(slices.Values(append(all, p.deliver(devices)...)))
+}
 
 func (p *pushFixture) wantSent(when string, devices []string, want ...string) {
 	p.T.Helper()
@@ -197,7 +256,9 @@ func (p *pushFixture) wantSent(when string, devices []string, want ...string) {
 
 func (p *pushFixture) want(when string, want ...string) {
 	p.T.Helper()
-	p.wantSent(when, p.dueDevices(), want...)
+	if got := p.deliverAll(); !slices.Equal(got, want) {
+		p.T.Errorf("%s: pushed %q, want %q", when, got, want)
+	}
 }
 
 const retracted, blanked = "back This message was deleted.", "back New message"

@@ -4,14 +4,13 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"net/http"
 	"sync"
 	"time"
 
 	"github.com/sideshow/apns2"
-	aps "github.com/sideshow/apns2/payload"
 	"github.com/sideshow/apns2/token"
 
 	"kith.example/internal/legal/processors"
@@ -160,25 +159,47 @@ func (a *apns) renew(old *apnsSession) {
 // usesPushKit reports whether the notification is for a call that the app displays with CallKit.
 func usesPushKit(p *payload) bool { return p.isCall() && p.Address.VoipToken != "" }
 
+// apnsBody is a request body. See Apple's "Generating a remote notification".
+type apnsBody struct {
+	APS struct {
+		Alert             *apnsAlert `json:"alert,omitzero"`
+		Badge             *uint64    `json:"badge,omitzero"`
+		Sound             string     `json:"sound,omitzero"`
+		ThreadID          string     `json:"thread-id,omitzero"`
+		ContentAvailable  int        `json:"content-available,omitzero"`
+		InterruptionLevel string     `json:"interruption-level,omitzero"`
+	} `json:"aps"`
+	Kith jsontext.Value `json:"kith,omitzero"`
+}
+
+type apnsAlert struct {
+	Title string `json:"title,omitzero"`
+	Body  string `json:"body"`
+}
+
 // apnsPayload returns the request body. Only a running app can remove a notification, so a
 // retraction also replaces the text, without a sound.
-func apnsPayload(p *payload) *aps.Payload {
+func apnsPayload(p *payload) *apnsBody {
 	n := p.Notification
-	body := aps.NewPayload().Custom("kith", json.RawMessage(p.text))
+	body := &apnsBody{Kith: p.text}
 	if usesPushKit(p) && p.shows() {
 		return body
 	}
 	if p.counted {
-		body.Badge(int(n.Badge))
+		body.APS.Badge = &n.Badge
 	}
 	if n.Body != "" && !usesPushKit(p) {
-		body.AlertTitle(n.Title).AlertBody(n.Body).ThreadID(n.Tag)
+		body.APS.Alert = &apnsAlert{Title: n.Title, Body: n.Body}
+		body.APS.ThreadID = n.Tag
 	}
 	switch {
 	case n.Silent:
-		return body.InterruptionLevel(aps.InterruptionLevelPassive)
+		body.APS.InterruptionLevel = "passive"
 	case p.shows():
-		return body.Sound("default")
+		body.APS.Sound = "default"
+	default:
+		body.APS.InterruptionLevel = "passive"
+		body.APS.ContentAvailable = 1
 	}
-	return body.ContentAvailable().InterruptionLevel(aps.InterruptionLevelPassive)
+	return body
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/sideshow/apns2"
-	aps "github.com/sideshow/apns2/payload"
 
 	"kith.example/actors/pb"
 	"kith.example/actors/tenancy"
@@ -49,7 +48,7 @@ func (w *Worker) CheckAPNs(ctx context.Context, of *tenancy.Tenant, deviceToken 
 	result := probe.post(ctx, &apns2.Notification{
 		DeviceToken: cmp.Or(deviceToken, noDevice),
 		Topic:       live.config.Topic,
-		Payload:     aps.NewPayload().AlertBody("Test notification"),
+		Payload:     `{"aps":{"alert":{"body":"Test notification"}}}`,
 	})
 	switch {
 	case result.status == 0:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -131,7 +132,7 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	if p.shows() || m.Android.Notification != nil { // FCM penalizes apps whose high-priority messages display nothing.
 		m.Android.Priority = "HIGH"
 	}
-	body, err := compact(fcmRequest{m})
+	body, err := jsonv2.Marshal(fcmRequest{m})
 	if err = errors.Join(err, processors.Push.Admit(p.Notification)); err != nil {
 		return failed(err)
 	}

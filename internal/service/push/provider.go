@@ -103,6 +103,7 @@ func newHTTPClient(deps Deps) *httpClient {
 	}
 	c.public.MaxIdleConnsPerHost = maxPerPool
 	c.public.DialContext = dialer(c.public.DialContext).rateLimited(time.Now)
+	c.multiplexed.DialContext = dialer(c.multiplexed.DialContext).batched()
 	c.multiplexed.MaxConnsPerHost = maxPerPool // Otherwise, every attempt would dial after a connection is lost.
 	return c
 }

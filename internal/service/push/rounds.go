@@ -34,9 +34,9 @@ type eventQueue struct {
 	wait   time.Duration
 	events []event
 
-	// again and cursor are the event count and member cursor at which an overloaded round resumes. Only
-	// the queue's current round accesses them.
-	again  int
+	// ack and cursor belong to the current round, which resumes at that member cursor after an overload. Only that
+	// round accesses them.
+	ack    *roundAck
 	cursor uint64
 }
 
@@ -104,7 +104,10 @@ func (w *Worker) runRounds() {
 
 // round processes q's due events.
 func (w *Worker) round(q *eventQueue) {
-	events := w.dueEvents(q)
+	if q.ack == nil {
+		q.ack = newRoundAck(w.dueEvents(q))
+	}
+	events := q.ack.events
 	err := w.group.Try(func() error {
 		own := slices.DeleteFunc(slices.Clone(events), func(e event) bool { return e.epoch != w.epoch.Load() })
 		switch {
@@ -116,18 +119,15 @@ func (w *Worker) round(q *eventQueue) {
 		return w.tellMembers(q, newsOf(own))
 	})
 	if transient(err) {
-		q.again = len(events)
 		time.AfterFunc(overloadPause, func() { w.completeEvents(q, 0) })
 		return
 	}
-	q.again = 0
-	q.cursor = 0
 	if err != nil {
 		w.metrics.unread.Inc()
 	}
-	for _, e := range events {
-		e.done(nil)
-	}
+	q.ack.release()
+	q.ack = nil
+	q.cursor = 0
 	w.completeEvents(q, len(events))
 }
 
@@ -136,12 +136,12 @@ func (w *Worker) round(q *eventQueue) {
 func (w *Worker) dueEvents(q *eventQueue) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	n := max(1, q.again)
+	n := 1
 	now := time.Now()
-	for q.again == 0 && n < len(q.events) && (now.Sub(q.events[n].arrivedAt) >= q.wait/minWaitDivisor || w.events > flushThreshold) {
+	for n < len(q.events) && (now.Sub(q.events[n].arrivedAt) >= q.wait/minWaitDivisor || w.events > flushThreshold) {
 		n++
 	}
-	return q.events[:n:n]
+	return slices.Clone(q.events[:n])
 }
 
 // completeEvents removes the given number of events from the front of q, and schedules another round if
@@ -186,7 +186,7 @@ func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 		if err != nil {
 			return err
 		}
-		if err := w.tellPage(of, news, page.UserIds); err != nil {
+		if err := w.tellPage(q, news, page.Receivers); err != nil {
 			return err
 		}
 		q.cursor = page.Cursor
@@ -198,10 +198,20 @@ func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 
 // tellPage enqueues notifications for users concurrently, so that the calls share a commit. It returns
 // only transient errors; a permanent error or an unavailable replica set skips that user.
-func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) (failure error) {
+func (w *Worker) tellPage(q *eventQueue, news *pb.PushLogRange, users []*pb.PushReceiver) (failure error) {
+	of := q.ref
+	run := w.runID()
+	hasRoom := w.acceptsHandoffs()
 	results := make([]invoke.Future, len(users))
 	for i, user := range users {
-		results[i] = w.start(of.Tenant, user, &pb.EnqueuePushRequest{ConversationId: of.ID, News: news})
+		_, isOwn := w.setOf(DueDevices{Tenant: of.Tenant, User: user.UserId})
+		results[i] = w.enqueue(of.Tenant, q.ack, &pb.EnqueuePushRequest{
+			ConversationId: of.ID,
+			News:           news,
+			Receiver:       user,
+			Run:            run,
+			HandOff:        hasRoom && isOwn,
+		})
 	}
 	var due []DueDevices
 	for i, user := range users {
@@ -214,7 +224,9 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 			w.metrics.unread.Inc()
 		default:
 			w.metrics.slowed.Add(float64(enqueued.Slowed))
-			due = append(due, DueDevices{Tenant: of.Tenant, User: user, Targets: enqueued.Due})
+			if len(enqueued.Due) > 0 {
+				due = append(due, DueDevices{Tenant: of.Tenant, User: user.UserId, Targets: enqueued.Due})
+			}
 		}
 	}
 	w.route(due...)

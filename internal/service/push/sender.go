@@ -1,9 +1,9 @@
 package push
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"time"
 
 	"kith.example/actors/entity"
@@ -11,8 +11,12 @@ import (
 	"kith.example/actors/pb"
 )
 
-// attemptTimeout limits one delivery attempt, including any access token request.
-const attemptTimeout = 10 * time.Second
+const (
+	// attemptTimeout limits one delivery attempt, including any access token request.
+	attemptTimeout = 10 * time.Second
+	// maxIdleSenders limits the goroutines that wait for a sender. It is one page of a round.
+	maxIdleSenders = 100
+)
 
 // deviceKey identifies a device with pending notifications.
 type deviceKey struct {
@@ -31,6 +35,7 @@ type sender struct {
 	recipient *recipient
 	unproven  bool           // counted in tenant.unprovenSenders
 	pending   *pb.PushTarget // set if more notifications became due while running; guarded by Worker.mu
+	handoff   *handoff       // the first notification to send, or nil
 }
 
 // NotifyMailbox tells a device that a secret chat has a new message. It does not block or store anything, so a
@@ -62,14 +67,40 @@ func (w *Worker) startSender(e deviceKey, target *pb.PushTarget) {
 	case !w.enter(s, poolKeyOf(e.tenant, target)):
 		w.metrics.count(s.tenant, target.Provider, overloaded)
 	default:
-		w.senders[e] = s
-		w.metrics.waiting.Inc()
-		w.group.Go(func() { w.run(s) }) // Exits when no notification is due, or on Stop.
+		w.launch(s)
+	}
+}
+
+// launch runs a sender that has entered its pool. w.mu must be held.
+func (w *Worker) launch(s *sender) {
+	w.senders[s.deviceKey] = s
+	w.metrics.waiting.Inc()
+	select {
+	case w.idle <- s:
+	default:
+		w.group.Go(func() { w.runSenders(s) })
+	}
+}
+
+// runSenders runs s, and then further senders, because growing a new goroutine's stack costs a tenth of a push. It exits
+// on Stop, or if enough goroutines are idle.
+func (w *Worker) runSenders(s *sender) {
+	for s != nil {
+		w.run(s)
+		s = nil
+		if w.idleCount.Add(1) <= maxIdleSenders {
+			select {
+			case s = <-w.idle:
+			case <-w.group.Context().Done():
+			}
+		}
+		w.idleCount.Add(-1)
 	}
 }
 
 func (w *Worker) run(s *sender) {
 	defer w.removeSender(s)
+	defer s.endHandoff(false)
 	for w.group.Context().Err() == nil {
 		release, ok := w.acquireSlots(s)
 		if !ok {
@@ -84,13 +115,26 @@ func (w *Worker) run(s *sender) {
 			w.metrics.unread.Inc()
 		}
 		release()
-		if report == nil || s.mailbox {
+		if s.endHandoff(report.GetOutcome() == pb.RecordPushResultRequest_SHOWN) || report == nil || s.mailbox {
 			return
 		}
 		if settled, err := await[*pb.RecordPushResultResponse](w, w.start(s.deviceKey.tenant, s.user, report)); err != nil || !settled.More {
 			return
 		}
 	}
+}
+
+// endHandoff settles the sender's handoff, if it has one. It reports whether the handoff was accepted in time, so that
+// there is no result to record.
+func (s *sender) endHandoff(isAccepted bool) bool {
+	h := s.handoff
+	if h == nil {
+		return false
+	}
+	s.handoff = nil
+	h.timer.Stop()
+	h.settle(isAccepted)
+	return !h.isRequeued.Load()
 }
 
 func (w *Worker) removeSender(s *sender) {
@@ -104,13 +148,27 @@ func (w *Worker) removeSender(s *sender) {
 	}
 }
 
-// attempt composes and sends the device's next notification. It returns the result to record on the user's
-// entity, or nil if there is none.
-func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
+// next returns the sender's handoff, unless it has timed out or the device's queue has changed since. Otherwise, it
+// composes the device's next notification.
+func (w *Worker) next(s *sender) *pb.ComposePushResponse {
+	w.mu.Lock()
+	hasChanged := s.pending != nil
+	w.mu.Unlock()
+	if s.handoff != nil && !s.handoff.isRequeued.Load() && !hasChanged {
+		return s.handoff.Composed
+	}
+	s.endHandoff(false)
 	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device, Mailbox: s.mailbox}))
 	if err != nil {
 		w.metrics.unread.Inc()
 	}
+	return composed
+}
+
+// attempt sends the device's next notification. It returns the result to record on the user's entity, or nil if there
+// is none.
+func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
+	composed := w.next(s)
 	if composed.GetNotice() == nil {
 		return nil
 	}
@@ -159,18 +217,8 @@ func (w *Worker) buildPayload(s *sender, composed *pb.ComposePushResponse) *payl
 	n.Body += phrase
 	var counted bool
 	n.Badge, counted = w.badgeOf(s.deviceKey)
-	text, _ := compact(n) // Encoding strings and numbers cannot fail.
+	text, _ := json.Marshal(n, json.OmitZeroStructFields(true), jsontext.AllowInvalidUTF8(true)) // This cannot fail.
 	return &payload{ComposePushResponse: composed, tenant: s.tenant.name, target: s.deviceKey, text: text, counted: counted}
-}
-
-// compact encodes v as JSON without HTML escaping. Escaping expands "<" to 6 bytes, which could exceed the
-// providers' payload limits.
-func compact(v any) ([]byte, error) {
-	var text bytes.Buffer
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-	err := e.Encode(v)
-	return bytes.TrimSpace(text.Bytes()), err
 }
 
 func (w *Worker) send(s *sender, to provider, p *payload) sendResult {

@@ -12,6 +12,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"net/http"
 	"strings"
@@ -152,7 +153,7 @@ func TestWebPush_FitsFourKilobytes(t *testing.T) {
 	r := s.next().reply(http.StatusCreated, "")
 	p := &payload{ComposePushResponse: &pb.ComposePushResponse{}, text: r.decrypt(t), counted: true}
 	must(t, json.Unmarshal(p.text, &p.Notification))
-	forFCM, err := compact(string(p.text))
+	forFCM, err := jsonv2.Marshal(string(p.text))
 	must(t, err)
 	forAPNs, err := json.Marshal(apnsPayload(p))
 	must(t, err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -73,8 +74,13 @@ type Worker struct {
 	senderSlots    *limiter.Pool
 	ready          chan *eventQueue // queues due for a round; sized so that sends never block
 	attemptTimeout time.Duration
+	handoffTimeout time.Duration
+	firstRun       uint32 // random; see runID
 
 	group *workgroup.Group
+
+	idle      chan *sender // unbuffered; passes a sender to a goroutine that waits in runSenders
+	idleCount atomic.Int32
 
 	epoch atomic.Uint64 // incremented by Yield
 
@@ -109,6 +115,9 @@ func New(deps Deps) (*Worker, error) {
 		ready:  make(chan *eventQueue, entity.MaxConcurrentEvents),
 		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},
 	}
+	w.handoffTimeout = handoffTimeout
+	w.idle = make(chan *sender)
+	w.firstRun = rand.Uint32()
 	w.badges.maxWeight = maxCachedDialogs(deps.MemoryBytes)
 	w.net.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
 	w.streams = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_streams", Capacity: maxSenders}, maxStreams)

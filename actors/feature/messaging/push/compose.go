@@ -204,16 +204,20 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	if !ok || n == nil {
 		return &pb.ComposePushResponse{}, nil
 	}
+	return d.compose(v, n, loadViews(v, []*pb.PushNotice{n})[n.ConversationId]), nil
+}
+
+// compose returns the push for n, which it modifies.
+func (d device) compose(v *entity.View, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.ComposePushResponse {
 	s, _ := user.PushSettings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
-	seen := loadViews(v, []*pb.PushNotice{n})[n.ConversationId]
 	address := d.address(v)
 	if address == nil {
-		return resp, nil
+		return resp
 	}
 	out, phrase, ttl := composeNotice(v, d, n, seen)
 	if out == nil {
-		return resp, nil
+		return resp
 	}
 	resp.Phrase = phrase
 	resp.TtlSeconds = uint32(ttl / time.Second)
@@ -221,7 +225,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	resp.Address = address
 	resp.Language = s.GetLanguage()
 	resp.CollapseKey = collapseKey(v, out.Tag)
-	return resp, nil
+	return resp
 }
 
 // composeNotice returns the notification for n, or nil if none is needed. See pb.ComposePushResponse for the
@@ -332,7 +336,7 @@ func notificationText(
 	if preview == pb.PushSettings_SENDER && m.Seq != 0 {
 		body, phrase = "", newMessage
 	}
-	sender := nameOf(v, cmp.Or(seen.PageOf, m.By), id)
+	sender := senderName(v, id, seen, cmp.Or(seen.PageOf, m.By))
 	switch {
 	case seen.Type == pb.Conversation_DIRECT || seen.Type == pb.Conversation_PAGE:
 		return sender, body, phrase
@@ -342,13 +346,23 @@ func notificationText(
 	return oneLine(seen.Name, maxNameChars), body, phrase
 }
 
+// senderName is like nameOf, but needs no ask if seen has the user's name.
+func senderName(v *entity.View, id uint64, seen *pb.PushPeekResponse, person string) string {
+	if person != seen.Sender || seen.SenderName == "" {
+		return nameOf(v, person, id)
+	}
+	saved := user.ContactName(v, v.Person(person))
+	return oneLine(cmp.Or(fullName(saved.GetFirstName(), saved.GetLastName()), seen.SenderName), maxNameChars)
+}
+
+func fullName(first, last string) string { return strings.TrimSpace(first + " " + last) }
+
 // nameOf returns a user's display name, preferring the name saved in the recipient's contacts.
 func nameOf(v *entity.View, person string, via uint64) string {
 	if person == "" {
 		return ""
 	}
 	card := user.Cards(v, []user.CardQuery{{UserID: person, Via: via}})[0].Reply
-	full := func(first, last string) string { return strings.TrimSpace(first + " " + last) }
-	given := full(card.GetContactName().GetFirstName(), card.GetContactName().GetLastName())
-	return oneLine(cmp.Or(given, full(card.GetFirstName(), card.GetLastName()), card.GetUsername(), person), maxNameChars)
+	given := fullName(card.GetContactName().GetFirstName(), card.GetContactName().GetLastName())
+	return oneLine(cmp.Or(given, fullName(card.GetFirstName(), card.GetLastName()), card.GetUsername(), person), maxNameChars)
 }

@@ -3,7 +3,6 @@ package push
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"kith.example/actors/conversation"
@@ -24,12 +23,9 @@ const (
 	// maxScanned limits the recent messages scanned for a notification, and separately the recent
 	// mentions.
 	maxScanned = 500
-	// maxCandidates limits the messages that Peek returns. A recipient needs more than one only to skip
-	// blocked authors.
-	maxCandidates = 16
-	// maxTextChars limits the text of a notification. It is more than a lock screen shows, and keeps the
-	// payload under the providers' 4 KB limit.
-	maxTextChars = 200
+	// maxSharedSeqs limits the range that Receivers reads for a whole page of members, and with it the work of one
+	// query. For a longer range, each member asks.
+	maxSharedSeqs = 256
 	// retractionTTL is how long the push service has to retract a deleted message's mention notifications.
 	retractionTTL = time.Hour
 )
@@ -42,17 +38,38 @@ func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversR
 	for i, number := range users {
 		asks[i] = &pb.PushReachableRequest{User: number}
 	}
-	resp := &pb.PushReceiversResponse{Cursor: cursor}
-	for _, a := range entity.AskAll[*pb.PushReachableResponse](v, asks) {
-		id := a.Reply.GetUserId()
-		if id == "" {
-			continue
-		}
-		if m, here := conversation.Member(v, id); here && (req.News.GetDeleted() || conversation.ReadPosition(v, m).Seq < req.News.GetThrough()) {
-			resp.UserIds = append(resp.UserIds, id)
-		}
+	all := entity.Each(v, entity.AskAll[*pb.PushReachableResponse](v, asks), func(a entity.Answer[*pb.PushReachableResponse]) *pb.PushReceiver {
+		return receiverOf(v, a.Reply, req.News)
+	})
+	return &pb.PushReceiversResponse{
+		Receivers: slices.DeleteFunc(all, func(r *pb.PushReceiver) bool { return r == nil }),
+		Cursor:    cursor,
+	}, nil
+}
+
+// receiverOf returns nil if the user needs no notification. It leaves the Peek to the user after a deletion, which
+// needs the seqs that the user's devices show, and for posts, whose visibility needs asks.
+func receiverOf(v *entity.View, who *pb.PushReachableResponse, news *pb.PushLogRange) *pb.PushReceiver {
+	if who.GetUserId() == "" {
+		return nil
 	}
-	return resp, nil
+	v = v.ViewAs(v.Person(who.UserId))
+	me, isMember := conversation.Member(v, who.UserId)
+	if !isMember {
+		return nil
+	}
+	r := &pb.PushReceiver{UserId: who.UserId, UserSeq: who.UserSeq}
+	if news.GetDeleted() {
+		return r
+	}
+	read := conversation.ReadPosition(v, me).Seq
+	switch {
+	case read >= news.GetThrough():
+		return nil
+	case news.Through-news.After <= maxSharedSeqs && !conversation.HasPosts(v) && !conversation.IsThread(v) && !entity.IsBot(who.UserId):
+		r.Peek = peekAs(v, me, read, &pb.PushPeekRequest{After: news.After, Through: news.Through})
+	}
+	return r
 }
 
 // recipientPage returns a page of members' user numbers. In a large conversation, it includes only members
@@ -197,223 +214,25 @@ func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesRes
 	return &pb.ReviewPushesResponse{}, nil
 }
 
-func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableResponse, error) {
+func reachable(v *entity.View, req *pb.PushReachableRequest) (*pb.PushReachableResponse, error) {
+	if req.Name {
+		return &pb.PushReachableResponse{Name: publicName(v)}, nil
+	}
 	if !tokens.Any(v, nil) {
 		return &pb.PushReachableResponse{}, nil
 	}
 	account, _ := user.Accounts.Get(v)
-	return &pb.PushReachableResponse{UserId: account.GetUserId()}, nil
+	return &pb.PushReachableResponse{UserId: account.GetUserId(), UserSeq: v.Head().Seq}, nil
 }
 
-// peek reads through the caller's ReadScope, so it applies the same visibility rules as History.
-func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
-	if conversation.IsThread(v) {
-		return peekAtThread(v, req)
+// publicName returns the display name that all viewers derive from the user's card, or "" if it is a username, which not
+// all may see.
+func publicName(v *entity.View) string {
+	account, _ := user.Accounts.Get(v)
+	p, _ := user.Profiles.Get(v)
+	name := fullName(p.GetFirstName(), p.GetLastName())
+	if account.GetUserId() == "" || name == "" && p.GetUsername() != "" {
+		return ""
 	}
-	me, err := conversation.RequireMember(v)
-	if err != nil {
-		return nil, err
-	}
-	info := conversation.Of(v)
-	scope := v.ReadScope(v.Caller())
-	resp := &pb.PushPeekResponse{
-		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadPosition(v, me).Seq,
-	}
-	v.PrefetchVisible(scope, v.EventsAt(req.Shown...), len(req.Shown))
-	for _, seq := range req.Shown {
-		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
-			resp.Gone = append(resp.Gone, seq)
-		} else if sent.EditedAt != 0 { // A new link preview does not make a notification outdated.
-			resp.Edited = append(resp.Edited, &pb.PushPeekResponse_Message{Seq: seq, Edited: sent.Edited})
-		}
-		if !getsRetraction(v, me, seq) {
-			resp.Unheard = append(resp.Unheard, seq)
-		}
-	}
-	if after := max(req.After, resp.Read); conversation.HasPendingRequest(v, me) {
-		resp.Messages = requestCandidates(v, me, scope, after, req.Through)
-	} else if after < req.Through {
-		resp.Messages = candidates(v, me, scope, after, req.Through)
-	}
-	if info.Type == pb.Conversation_CHANNEL && slices.ContainsFunc(resp.Messages, func(m *pb.PushPeekResponse_Message) bool { return m.By == "" }) {
-		resp.Owner = conversation.Owner(v)
-	}
-	return resp, nil
-}
-
-// peekAtThread supports reminders, the only notifications that refer to a thread directly.
-func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
-	if _, err := conversation.RequireReader(v); err != nil {
-		return nil, err
-	}
-	resp := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, ParentId: conversation.Of(v).ParentId}
-	scope := v.ReadScope(v.Caller())
-	v.PrefetchVisible(scope, v.EventsAt(req.Shown...), len(req.Shown))
-	for _, seq := range req.Shown {
-		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
-			resp.Gone = append(resp.Gone, seq)
-		}
-	}
-	return resp, nil
-}
-
-// getsRetraction reports whether the member would get a retraction if the message at seq were deleted.
-func getsRetraction(v *entity.View, me *pb.Member, seq uint64) bool {
-	return !conversation.Of(v).Large || notifiesAll(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number) ||
-		mentionsAll(v, max(seq, 1)-1, seq)
-}
-
-func notifiesAll(v *entity.View) bool {
-	return notifyAll.Has(v, pb.PushNotifyAllKey{User: v.Caller().Number})
-}
-
-// candidates returns the messages in (after, through] that could be pushed to a member, newest first.
-func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, through uint64) (all []*pb.PushPeekResponse_Message) {
-	large := conversation.Of(v).Large
-	posts := conversation.HasPosts(v)
-	add := func(seq uint64, mentions bool) {
-		e, sent, err := conversation.MessageWithin(v, seq, scope)
-		if err != nil || sent.Content == nil || e.By == me.UserId || conversation.IsQuiet(sent) {
-			return
-		}
-		if e.By == "" && conversation.IsOwnUnsigned(v, me, e.Ordinal()) {
-			return
-		}
-		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited, Silent: sent.Silent}
-		if who := conversation.Originator(v, e); who != e.By {
-			next.Asker = who
-		} else if who == "" && !sent.System { // No author to block: ignore mentions, and attribute it to the user who added the reader.
-			next.Asker = conversation.Name(v, me.AddedBy)
-			next.Mentions = false
-			if me.Added && next.Asker == "" && !notifiesAll(v) {
-				return // That user was erased, along with any block on them.
-			}
-		}
-		if !slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool {
-			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions && m.Silent == next.Silent
-		}) {
-			next.Text, next.Phrase = preview(sent.Content)
-			next.TtlSeconds = ttlOf(v, me, e, sent.Content.GetLive())
-			all = append(all, next)
-		}
-	}
-	var mentioning []uint64
-	eachMention(v, after, through, func(seq uint64, notified []uint32, row *pb.Mentions) {
-		members := row.Members
-		if large || posts {
-			members = notified
-		}
-		if !row.All && !slices.Contains(members, me.Number) {
-			return
-		}
-		mentioning = append(mentioning, seq)
-		if !posts && len(all) < maxCandidates/2 { // Mentions in posts are pushed as activity notices.
-			add(seq, true)
-		}
-	})
-	if left := maxScanned; !large || notifiesAll(v) {
-		v.PrefetchVisible(scope, func(yield func(*entity.Event) bool) {
-			v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool { return e.Seq > after && yield(e) })
-		}, maxScanned)
-		v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool {
-			left--
-			if e.Seq > after && !slices.Contains(mentioning, e.Seq) {
-				add(e.Seq, false)
-			}
-			return e.Seq > after+1 && left > 0 && len(all) < maxCandidates
-		})
-	}
-	slices.SortFunc(all, func(a, b *pb.PushPeekResponse_Message) int { return cmp.Compare(b.Seq, a.Seq) })
-	return all
-}
-
-// requestCandidates is like candidates for a message request. To limit spam, only its first message is pushed, and
-// without the stranger's text.
-func requestCandidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, through uint64) []*pb.PushPeekResponse_Message {
-	first := conversation.FirstRequestMessage(v, me)
-	if first <= after || first > through {
-		return nil
-	}
-	all := candidates(v, me, scope, first-1, first)
-	for _, m := range all {
-		m.Text = ""
-		m.Phrase = messageRequest
-		m.TtlSeconds = 0
-	}
-	return all
-}
-
-// minTTL is the minimum TTL of a live location notification.
-const minTTL = time.Minute
-
-// ttlOf returns the notification's TTL: the seconds until the live location ends. It returns 0 (no limit)
-// for other messages, or if the notification also covers earlier unread messages.
-func ttlOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation) uint32 {
-	alone := live != nil
-	if alone {
-		v.MessagesBefore(e.Seq, func(earlier *entity.Event) bool {
-			alone = earlier.Seq <= conversation.ReadPosition(v, me).Seq
-			return false
-		})
-	}
-	if !alone {
-		return 0
-	}
-	left := v.EventTime(e).Add(time.Duration(live.Seconds) * time.Second).Sub(v.Now())
-	return uint32(max(left, minTTL) / time.Second)
-}
-
-// preview returns a message's truncated text. If the message has no text or is view-once, it returns a
-// phrase that names the content type instead.
-func preview(c *pb.Content) (text, phrase string) {
-	text = oneLine(conversation.PersistentText(c), maxTextChars)
-	if text != "" {
-		return text, ""
-	}
-	switch c.Type.(type) {
-	case *pb.Content_Image:
-		return "", "Photo"
-	case *pb.Content_Voice:
-		return "", "Voice message"
-	case *pb.Content_Video:
-		return "", "Video"
-	case *pb.Content_Album:
-		return "", "Album"
-	case *pb.Content_File:
-		return "", "File"
-	case *pb.Content_Sticker:
-		return "", "Sticker"
-	case *pb.Content_Link:
-		return "", "Link"
-	case *pb.Content_Location:
-		return "", "Location"
-	case *pb.Content_Live:
-		return "", "Live location"
-	case *pb.Content_Call: // Other call records are quiet.
-		return "", "Missed call"
-	case *pb.Content_Contact:
-		return "", "Contact"
-	case *pb.Content_Post, *pb.Content_SharedPost:
-		return "", "Post"
-	}
-	return "", newMessage
-}
-
-// oneLine truncates text and replaces line breaks with spaces, so that a sender cannot fake a second
-// message from another user.
-func oneLine(text string, most int) string {
-	var line strings.Builder
-	line.Grow(min(len(text), most))
-	for _, r := range text {
-		most--
-		if most < 0 {
-			line.WriteRune('…')
-			break
-		}
-		if user.IsLayoutControl(r) {
-			r = ' '
-		}
-		line.WriteRune(r)
-	}
-	return strings.TrimSpace(line.String())
+	return cmp.Or(name, account.UserId)
 }

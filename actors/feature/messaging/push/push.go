@@ -2,10 +2,13 @@
 // internal/service/push delivers them.
 //
 // Sending a message does no push work. Seconds later, the service asks the conversation for
-// possible recipients (conversations.go), and each recipient enqueues notifications for their
-// devices (queue.go). When a provider has capacity, the recipient's entity composes the text from
-// the messages that are visible at that moment (compose.go). A timer retries until the service
-// reports a result, so a crash loses nothing.
+// possible recipients (conversations.go) and for what each may read (peek.go). One command on each
+// recipient then composes the notification (compose.go), records it as shown, and hands it to the
+// service (enqueue.go).
+//
+// Every other notification, and a handoff that is not accepted promptly, waits in the device's queue
+// (queue.go). Its text is composed when a provider has capacity, from what is visible at that moment.
+// A timer retries until the service reports a result.
 //
 // tokens.go stores device tokens, settings.go preferences, and foreground.go whether the app is in
 // use. security.go alerts the user to sign-ins and other security events, and calls.go to calls.

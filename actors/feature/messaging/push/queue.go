@@ -60,64 +60,9 @@ func deviceOf(v entity.Viewer, id string) (d device, ok bool) {
 	return device{id, token, queues.Edit(v, pb.PushQueueKey{Device: id})}, token != nil && user.Devices.Has(v, pb.DeviceKey{Device: id})
 }
 
-// enqueue queues notifications for a range of messages. It writes nothing if they are suppressed or were
-// already sent. It reads the conversation first, because a blocked sender could otherwise displace other
-// notifications.
-func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse, error) {
-	if err := user.RequireSelf(tx); err != nil {
-		return nil, err
-	}
-	all := devices(tx)
-	resp := &pb.EnqueuePushResponse{}
-	notices := make([]*pb.PushNotice, len(all))
-	for i, d := range all {
-		notices[i] = d.with(&pb.PushNotice{ConversationId: req.ConversationId}, req.News.GetAfter(), req.News.GetThrough())
-	}
-	var seen conversationViews
-	if req.News.GetDeleted() || slices.ContainsFunc(notices, func(n *pb.PushNotice) bool { return !isDeferred(tx, n) }) {
-		seen = loadViews(tx, notices)
-	}
-	for i, d := range all {
-		n := notices[i]
-		if seen == nil { // Deferred notices are evaluated at delivery, to avoid rereading a growing range.
-			d.markPending(tx, n, n.Held)
-		} else if !d.consider(tx, n, seen[req.ConversationId], req.News.GetDeleted()) {
-			continue
-		}
-		d.put(tx)
-		if d.next(tx) != nil {
-			resp.Due = append(resp.Due, d.target())
-		} else if d.isThrottled(tx) {
-			resp.Slowed++
-		}
-	}
-	return resp, nil
-}
-
 // isDeferred reports whether n is pending but must wait until its NotBefore time.
 func isDeferred(v entity.Viewer, n *pb.PushNotice) bool {
 	return n.PendingSince != 0 && until(v, n.NotBefore) > 0
-}
-
-// consider marks n as pending if it needs a push or a retraction, and reports whether it did so.
-func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekResponse, deleted bool) bool {
-	if wasEdited(n, seen) { // Rewind, so that the edited message is pushed again.
-		n.After = min(n.After, n.Shown-1)
-	}
-	stale := n.Shown != 0 && (isGone(n, seen) || isOutdated(tx, n, seen))
-	if stale {
-		n.NotBefore = 0
-	}
-	switch todo := decide(tx, d, n, seen); {
-	case todo.show != nil:
-		n.Chosen = todo.show.Seq
-		d.markPending(tx, n, inForeground(tx) && !stale)
-	case todo.retract || n.PendingSince != 0 && deleted: // A push of the deleted message may be in flight.
-		d.markPending(tx, n, false)
-	default:
-		return false
-	}
-	return true
 }
 
 // with returns a copy of the queued notice with n's tag, or n if there is none, extended to cover the seqs
@@ -305,6 +250,8 @@ func recordResult(tx *entity.Tx, req *pb.RecordPushResultRequest) (*pb.RecordPus
 	switch {
 	case !ok || req.Notice == nil:
 		return &pb.RecordPushResultResponse{}, nil
+	case req.Outcome == pb.RecordPushResultRequest_REQUEUED:
+		d.requeue(tx, req.Notice, req.Seq)
 	case req.TokenTurn != d.token.Turn: // The result is for an older registration.
 		return &pb.RecordPushResultResponse{More: d.next(tx) != nil}, nil
 	case req.Outcome == pb.RecordPushResultRequest_DEAD:
@@ -355,6 +302,7 @@ func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 		return
 	}
 	n.After = max(n.After, req.Notice.Through)
+	n.HandedTo = 0
 	switch {
 	case req.Outcome == pb.RecordPushResultRequest_RETRACTED:
 		n.Shown = 0
@@ -423,6 +371,7 @@ func onReminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
 }
 
 func review(tx *entity.Tx, req *pb.ReviewPushRequest) (*pb.ReviewPushResponse, error) {
+	tx.EmitAnonymous(&pb.PushDue{}) // Stops a handoff that is based on an earlier Peek; see mayHandOff.
 	recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId && n.Post == 0 })
 	return &pb.ReviewPushResponse{}, nil
 }
