@@ -240,8 +240,9 @@ func (p *pushFixture) deliverAll() (all []string) {
 		all = append(all, texts...)
 		if p.outcome != 0 {
 			p.requeue(h)
-			p.runAsServer(h.user, report)
-			devices = append(devices, who)
+			if p.runAsServer(h.user, report).(*pb.RecordPushResultResponse).More {
+				devices = append(devices, who)
+			}
 		}
 	}
 	return slices.Sorted(slices.Values(append(all, p.deliver(devices)...)))
