@@ -25,6 +25,7 @@ require (
 	github.com/dustin/go-humanize v1.1.0
 	github.com/ergochat/webpush-go/v2 v2.0.0
 	github.com/gabriel-vasile/mimetype v1.4.17
+	github.com/gen2brain/jpegn v0.6.1
 	github.com/go-jose/go-jose/v4 v4.1.9
 	github.com/go-telegram/bot v1.30.0
 	github.com/go-webauthn/webauthn v0.18.2

@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"image"
 	"image/draw"
-	"image/jpeg"
 	"image/png"
 	"io"
 	"slices"
+
+	"github.com/gen2brain/jpegn"
 )
 
 const (
@@ -31,6 +32,9 @@ type colorSpace struct {
 	profile splicedFile       // ICC profile; read only after the lease is acquired
 	chunks  map[string]string // the payloads of a PNG's colorChunks
 }
+
+// jfifHeadBytes is the size of the start marker and the JFIF segment, which must come first in a JPEG.
+const jfifHeadBytes = 2 + 18
 
 // thumbnailFormat describes how an image's thumbnails are encoded.
 type thumbnailFormat struct {
@@ -95,8 +99,8 @@ func (f thumbnailFormat) encode(m image.Image) (_ []byte, err error) {
 		headerAt = pngHeadBytes
 		err = png.Encode(&file, m)
 	} else {
-		headerAt = 2
-		err = jpeg.Encode(&file, m, &jpeg.Options{Quality: thumbnailQuality})
+		headerAt = jfifHeadBytes
+		err = jpegn.Encode(&file, m, &jpegn.EncodeOptions{Quality: thumbnailQuality})
 	}
 	if err != nil {
 		return nil, err

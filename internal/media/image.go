@@ -83,7 +83,7 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 	if err != nil || in.err != nil {
 		return ImageInfo{}, in.classifyError(err)
 	}
-	need := p.decoderBytes + thumbnailMemory(p.size) + perProfileByte*min(p.colour.profile.size, maxThumbnailProfileBytes)
+	need := p.decoderBytes + thumbnailMemory(cmp.Or(p.reduced, p.size)) + perProfileByte*min(p.colour.profile.size, maxThumbnailProfileBytes)
 	if need > c.budget() {
 		return ImageInfo{}, fmt.Errorf("%w: decoding needs %d MiB of memory", ErrTooManyPixels, need>>20)
 	}
@@ -128,6 +128,7 @@ type parsedImage struct {
 	decoderBytes int64        // upper bound on the memory allocated by finish and decode
 	still        *splicedFile // input for decode
 	origin       image.Point  // position of the decoded frame in the image
+	reduced      image.Point  // size of the decoded frame if it is scaled down; otherwise zero
 	coarse       bool         // the decoded frame contains only the average of each 8 × 8 block
 }
 

@@ -44,8 +44,9 @@ type jpegParser struct {
 	profileBytes int
 	profileParts map[byte]span // by sequence number
 	ycc          bool          // the decoder needs no extra buffer for color conversion
-	restarts     bool          // scans have restart markers
-	fine         []byte        // IDs of the components with more than one block per minimum coded unit
+	progressive  bool
+	restarts     bool   // scans have restart markers
+	fine         []byte // IDs of the components with more than one block per minimum coded unit
 }
 
 func (p *parsedImage) parseJPEG(c *cursor) error {
@@ -79,6 +80,7 @@ func (p *parsedImage) parseJPEG(c *cursor) error {
 	}
 	p.decode = jpeg.Decode
 	p.clean = w.file()
+	w.useReducedDecoder()
 	return nil
 }
 
@@ -183,6 +185,7 @@ func (p *jpegParser) frame(data []byte, progressive bool) error {
 			p.fine = append(p.fine, component[0])
 		}
 	}
+	p.progressive = progressive
 	if progressive {
 		p.decoderBytes *= 5 // Progressive decoding needs an extra int32 per sample.
 	}

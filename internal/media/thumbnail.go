@@ -1,6 +1,7 @@
 package media
 
 import (
+	"cmp"
 	"fmt"
 	"image"
 	"slices"
@@ -64,7 +65,8 @@ func (p *parsedImage) thumbnails(first image.Image, in *source) (ImageInfo, []by
 }
 
 func (p *parsedImage) medium(first image.Image, goesOn func() bool) *image.RGBA {
-	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide, goesOn), p.orientation)
+	area := image.Rectangle{Max: cmp.Or(p.reduced, p.size)}.Sub(p.origin)
+	return oriented(shrink(first, area, MediumSide, goesOn), p.orientation)
 }
 
 // thumbnailMemory returns an upper bound on the bytes allocated to generate an image's thumbnails.

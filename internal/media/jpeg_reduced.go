@@ -1,0 +1,43 @@
+package media
+
+import (
+	"image"
+	"io"
+
+	"github.com/gen2brain/jpegn"
+)
+
+const (
+	// maxReducedBytes limits the files for reducedDecoder, which cannot yield its core. The largest takes about 0.3 s.
+	maxReducedBytes = 24 << 20
+	// maxReduction is the largest factor by which the inverse DCT can shrink an image.
+	maxReduction = 8
+)
+
+// useReducedDecoder makes a camera's photo decode at the smallest size that still fills the medium thumbnail, which is
+// several times cheaper. Other files keep package image/jpeg, which reads as it goes and can therefore be preempted.
+func (p *jpegParser) useReducedDecoder() {
+	factor := 1
+	for factor < maxReduction && max(p.size.X, p.size.Y) >= 2*factor*MediumSide {
+		factor *= 2
+	}
+	if factor == 1 || p.progressive || p.passes != 1 || p.coarse || !p.ycc || p.clean.size > maxReducedBytes {
+		return
+	}
+	p.reduced = p.size.Add(image.Pt(factor-1, factor-1)).Div(factor)
+	const perPixel = 3 + 3 + 4 // the planes, the upsampled planes and RGBA
+	const maxUnit = 32         // the planes are padded to whole minimum coded units
+	p.decoderBytes = p.clean.size + perPixel*int64(p.reduced.X+maxUnit)*int64(p.reduced.Y+maxUnit)
+	p.decode = func(r io.Reader) (image.Image, error) {
+		return jpegn.Decode(sizedReader{r, int(p.clean.size)}, &jpegn.Options{ScaleDenom: factor, ToRGBA: true})
+	}
+}
+
+// sizedReader lets jpegn allocate its copy of the file at once.
+type sizedReader struct {
+	io.Reader
+	size int
+}
+
+// Len returns the size of the file.
+func (r sizedReader) Len() int { return r.size }

@@ -1,0 +1,52 @@
+package media
+
+import (
+	"bytes"
+	"image"
+	"image/color"
+	"image/jpeg"
+	"testing"
+)
+
+func TestReducedDecoder_MatchesAFullDecode(t *testing.T) {
+	t.Parallel()
+	for size, want := range map[image.Point]image.Point{
+		{2559, 33}:  {},
+		{2561, 301}: {1281, 151},
+		{107, 5200}: {27, 1300},
+		{10300, 90}: {1288, 12},
+	} {
+		m := image.NewRGBA(image.Rectangle{Max: size})
+		for y := range size.Y {
+			for x := range size.X {
+				m.SetRGBA(x, y, color.RGBA{byte(255 * x / size.X), byte(255 * y / size.Y), byte(255 * (x + y) / (size.X + size.Y)), 255})
+			}
+		}
+		file := asJPEG(t, m)
+		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
+		p, err := parseImage(in)
+		must(t, err)
+		if p.reduced != want {
+			t.Fatalf("%v is decoded at %v, want %v", size, p.reduced, want)
+		}
+		first, err := p.firstFrame(in)
+		must(t, err)
+		full, err := jpeg.Decode(bytes.NewReader(file))
+		must(t, err)
+		got, exact := p.medium(first, always), shrink(full, full.Bounds(), MediumSide, always)
+		if !got.Opaque() || got.Rect.Inset(1).Union(exact.Rect) != exact.Rect || exact.Rect.Inset(1).Union(got.Rect) != got.Rect {
+			t.Fatalf("%v: the thumbnail covers %v, want %v", size, got.Rect, exact.Rect)
+		}
+		common := got.Rect.Intersect(exact.Rect)
+		sum := 0
+		for y := range common.Dy() {
+			for i := range 4 * common.Dx() {
+				a, b := got.Pix[y*got.Stride+i], exact.Pix[y*exact.Stride+i]
+				sum += int(max(a, b) - min(a, b))
+			}
+		}
+		if mean := sum / (3 * common.Dx() * common.Dy()); mean > 8 {
+			t.Errorf("%v: the colors differ by %d on average, want at most 8", size, mean)
+		}
+	}
+}
