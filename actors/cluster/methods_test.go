@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"testing"
 
+	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/transport/transporttest"
 )
 
@@ -32,4 +34,22 @@ func TestCodecs_KeepEveryField(t *testing.T) {
 	transporttest.RoundTrip(t, budgetsCodec.Encode, budgetsCodec.Decode)
 	transporttest.RoundTrip(t, pendingEventsRequestCodec.Encode, pendingEventsRequestCodec.Decode)
 	transporttest.RoundTrip(t, pendingEventsCodec.Encode, pendingEventsCodec.Decode)
+}
+
+func TestComparisonCodec_KeepsWhatTheNodesReport(t *testing.T) {
+	type reported struct {
+		Entry  uint64
+		Groups [][]string
+		Away   []string
+	}
+	encode := func(r reported) *clusterpb.GetComparisonResponse {
+		return comparisonCodec.Encode(&ComparisonResult{Entry: r.Entry, Groups: r.Groups, Away: r.Away})
+	}
+	transporttest.RoundTrip(t, encode, func(m *clusterpb.GetComparisonResponse) reported {
+		c := cmp.Or(comparisonCodec.Decode(m), &ComparisonResult{})
+		return reported{c.Entry, c.Groups, c.Away}
+	})
+	if got := comparisonCodec.Decode(comparisonCodec.Encode(nil)); got != nil {
+		t.Errorf("an unfinished comparison arrives as %+v, want nil", got)
+	}
 }

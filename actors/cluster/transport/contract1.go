@@ -122,12 +122,15 @@ func (h *Handlers) Invoke(req *clusterpb.InvokeRequest) (*clusterpb.InvokeRespon
 }
 
 // JSONHeartbeat encodes a gossip.Heartbeat for a replica set that is not known to have left contract 1. For a later
-// contract, it returns nil.
+// contract, or a heartbeat that JSON cannot represent, it returns nil.
 func JSONHeartbeat(contract uint32, heartbeat any) *clusterpb.Message {
 	if contract >= protobufContract {
 		return nil
 	}
-	text, _ := json.Marshal(heartbeat) // Encoding this type cannot fail.
+	text, err := json.Marshal(heartbeat)
+	if err != nil {
+		return nil
+	}
 	// Without this flag, a node of contract 1 keeps the users of other sets when a subscription ends.
 	text = append([]byte(`{"lists_on_subscribe":true,`), text[1:]...)
 	return &clusterpb.Message{Kind: &clusterpb.Message_JsonHeartbeat{JsonHeartbeat: text}}
