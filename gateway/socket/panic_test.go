@@ -3,6 +3,7 @@ package socket
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -109,9 +110,14 @@ func (fx *fixture) runClients(ref entity.Ref) {
 		fx.hub.Published(&entity.Event{Ref: ref, Type: &entity.EventType{Name: "Typed"}, Audience: fx.audience(ref)})
 		fx.hub.Released()
 	}
+	published := make(chan struct{})
+	fx.turns <- func() { close(published) }
+	<-published
 	fx.shift.Add(int64(11 * time.Second)) // Eve is reported as offline.
 	fx.server.OnTick()
-	time.Sleep(2 * fastTick)
+	waitFor(fx.t, "idle event loops", func() bool {
+		return !slices.ContainsFunc(*fx.server.loops.Load(), func(l *loop) bool { return l.ticked.Load() || l.hasOutput() || l.woken.Load() })
+	})
 }
 
 func (fx *fixture) audience(ref entity.Ref) *entity.Audience {

@@ -16,7 +16,7 @@ import (
 )
 
 // waitFor polls done until it returns true, and fails the test after testTimeout.
-func waitFor(t *testing.T, what string, done func() bool) {
+func waitFor(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); !done(); runtime.Gosched() {
 		if time.Now().After(deadline) {

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"kith.example/actors/host"
 	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server/servertest"
 )
@@ -170,16 +170,20 @@ func TestAITools_LimitCalls(t *testing.T) {
 
 func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
 	t.Parallel()
-	var until atomic.Int64
+	clock := &skippingClock{Clock: host.SystemClock()}
 	w := newAIFixture(t, &fakemodel.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
-		<-time.After(time.Until(time.UnixMilli(until.Load() + 100)))
+		clock.skipped.Store(int64(2 * time.Minute))
 		return false
 	}})
+	w.Close(t)
+	cfg := servertest.Config(t, w.Dir, w.settings...)
+	cfg.Clock = clock
+	var err error
+	w.testServer, err = startWithConfig(t, cfg)
+	must(t, err)
 	tribe := w.createHarbourTribe()
 	w.send("bob-canary", tribe, "ferry canary")
-	var granted struct{ Grant struct{ Until int64 } }
-	w.MustCall(t, "ann", "Assistants.Grant", `{"assistant":"assistant~sage","seconds":2,"scope":"CONVERSATION","conversation_id":`+tribe+`}`, &granted)
-	until.Store(granted.Grant.Until)
+	w.callOK("ann", "Assistants.Grant", `{"assistant":"assistant~sage","seconds":60,"scope":"CONVERSATION","conversation_id":%s}`, tribe)
 	w.chat("search_messages ferry", allKithTools).Want(t, 200, "A tool said")
 	if strings.Contains(w.modelInput(), "canary") {
 		t.Errorf("the model was shown %s", w.toolResults())

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
+import { passTime, pauseClock } from './fake-clock.mjs';
 import { shared } from './fixture.mjs';
 import { RecordingProxy } from './recording-proxy.mjs';
 import { Server } from './server.mjs';
@@ -25,7 +26,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     async (fixture, t) => {
       fixture.server = await Server.init('standard', '--sign-up=open');
       const proxy = await RecordingProxy.open(fixture.server.port);
-      const context = await shared.context({ serviceWorkers: 'allow', locale });
+      const context = await shared.context({ serviceWorkers: 'allow', locale, fakeClock: true });
       try {
         const page = await context.newPage();
         await page.goto(proxy.url);
@@ -94,13 +95,13 @@ async function open(page, place) {
   }, place);
   do {
     await Promise.all(loading.splice(0));
-    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve, 500))));
+    await passTime(page, 500);
   } while (loading.length);
   page.off('request', note);
 }
 
 browserTest('what others do cannot use up the requests of a person', async (fixture) => {
-  const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];
+  const [ann, eve] = [await fixture.person('Ann', { fakeClock: true }), await fixture.apiUser('Eve')];
   const conversation_id = await fixture.tribe({ name: 'Paddlers', visibility: 'PUBLIC' }, ann);
   await eve.call('Groups.Join', { conversation_id });
   await ann.says(conversation_id, 'a post');
@@ -111,9 +112,9 @@ browserTest('what others do cannot use up the requests of a person', async (fixt
     }),
   );
   await open(ann.page, `t/${conversation_id}`);
-  const began = Date.now();
   await ann.page.reload();
   await ann.page.getByText('a post', { exact: true }).waitFor();
+  await pauseClock(ann.page);
   await Promise.all(
     Array.from({ length: 10 }, async () => {
       for (let i = 0; i < 30; i++) {
@@ -127,12 +128,8 @@ browserTest('what others do cannot use up the requests of a person', async (fixt
     }),
   );
   await eve.says(conversation_id, 'for all');
-  await ann.page
-    .getByText(/new post|^for all$/)
-    .first()
-    .waitFor();
-  assert.ok(
-    asked > 0 && asked < 100 + (Date.now() - began) / 200,
-    `her page has made ${asked} requests in ${Date.now() - began} ms`,
-  );
+  const news = ann.page.getByText(/new post|^for all$/).first();
+  for (let seconds = 0; seconds < 20 && !(await news.isVisible()); seconds++) await passTime(ann.page, 1000);
+  await news.waitFor();
+  assert.ok(asked > 0 && asked < 200, `her page has made ${asked} requests for 600 events`);
 });

@@ -193,6 +193,25 @@ browserTest(
   },
 );
 
+/**
+ * watchSockets runs in a page, and lists the close codes of the sockets that the server closes in `dropped`. The page
+ * itself closes a socket whose request stalls, as it can during an election on a busy machine.
+ */
+function watchSockets() {
+  const { send, close } = WebSocket.prototype;
+  const closedByPage = new WeakSet();
+  const note = ({ target, code }) => closedByPage.has(target) || globalThis.dropped.push(code);
+  globalThis.dropped = [];
+  WebSocket.prototype.send = function (frame) {
+    this.addEventListener('close', note);
+    send.call(this, frame);
+  };
+  WebSocket.prototype.close = function (...reason) {
+    if (this.readyState === WebSocket.OPEN) closedByPage.add(this);
+    close.apply(this, reason);
+  };
+}
+
 browserTest('gateways: killing the leader disconnects nobody', async (fixture) => {
   const cluster = (fixture.server = await Cluster.start());
   await cluster.grows();
@@ -203,21 +222,16 @@ browserTest('gateways: killing the leader disconnects nobody', async (fixture) =
   await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
   await sendsImage(ann);
   await seesImage(bob);
-  await bob.writes('Before');
-  await ann.sees('Before');
+  for (const p of both) await p.page.evaluate(watchSockets);
+  await Promise.all(both.map((p) => p.writes(`${p.name} before`)));
+  await Promise.all([ann.sees('Bob before'), bob.sees('Ann before')]);
 
-  // A page replaces its socket if a request stalls for 10 s, as it can during an election on a busy machine.
   const leader = await cluster.leader();
-  const earliestStall = Date.now() + 8000;
-  let reconnects = 0;
-  for (const p of both) {
-    p.page.on('websocket', () => Date.now() < earliestStall && reconnects++);
-    p.refusals.push(502, 503, 504); // An HTTP request fails if its node is killed while it answers.
-  }
+  for (const p of both) p.refusals.push(502, 503, 504); // An HTTP request fails if its node is killed while it answers.
   await cluster.ends(leader, 'SIGKILL');
   await Promise.all(both.map((p) => p.writes(`${p.name} is still here`)));
   await Promise.all([ann.sees('Bob is still here'), bob.sees('Ann is still here')]);
-  assert.equal(reconnects, 0);
+  for (const p of both) assert.deepEqual(await p.page.evaluate(() => globalThis.dropped), []);
 
   const page = await bob.context.browser().newPage();
   await page.goto((await cluster.leader()).runCommand('console'));

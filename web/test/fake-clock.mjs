@@ -22,6 +22,11 @@ export async function passTime(page, ms) {
   await page.evaluate(awaitReplies);
 }
 
+/** pauseClock stops a page's clock a few seconds ahead, so that only passTime advances it. */
+export async function pauseClock(page) {
+  await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 5000);
+}
+
 /** keepRealFrames runs in a page. It keeps Playwright from faking animation frames, because scroll events need real ones. */
 function keepRealFrames() {
   for (const name of ['requestAnimationFrame', 'cancelAnimationFrame']) {

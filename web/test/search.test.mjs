@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { browserTest } from './browser-test.mjs';
+import { passTime, pauseClock } from './fake-clock.mjs';
 import { until } from './fixture.mjs';
 
 browserTest(
@@ -128,9 +129,11 @@ const hits = async ({ chats }) =>
 browserTest(
   'search: a slow one waits for the end of the typing, and one that was too much is asked again',
   async (fixture) => {
-    const { ann, bob, talk } = await fixture.chat();
+    const { ann, bob, talk } = await fixture.chat({ fakeClock: true });
     await bob.says(talk, 'harbour walkabout');
-    let [searches, refusals] = [0, 0];
+    const searched = new Set();
+    const slowSearch = Promise.withResolvers();
+    let refusals = 0;
     await ann.context.routeWebSocket(/websocket/, (socket) => {
       const server = socket.connectToServer();
       socket.onMessage((sent) => {
@@ -138,18 +141,23 @@ browserTest(
           return socket.send(
             JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: '{"code":"exhausted"}' } }),
           );
-        if (sent.includes('Search.Messages') && ++searches) setTimeout(() => server.send(sent), 300);
-        else server.send(sent);
+        if (!sent.includes('Search.Messages')) return server.send(sent);
+        searched.add(/"words":"(.*?)"/.exec(sent)[1]);
+        slowSearch.promise.then(() => server.send(sent));
       });
     });
     await ann.page.reload();
-    let stalls = 0; // On a busy machine, a long gap between two keys rightly starts a search.
-    for (const key of 'harbour walkabout') {
-      const started = Date.now();
-      await ann.search.pressSequentially(key, { delay: 300 });
-      if (Date.now() - started > 1000) stalls++;
+    await ann.search.fill('harbour');
+    await until(1, () => searched.size);
+    await pauseClock(ann.page); // It jumps ahead, which makes that search slow.
+    slowSearch.resolve();
+    await ann.page.locator('mark', { hasText: 'harbour' }).waitFor();
+    for (const key of ' walkabout') {
+      await ann.search.pressSequentially(key);
+      await passTime(ann.page, 500);
     }
+    await ann.page.clock.resume();
     await ann.page.locator('mark', { hasText: 'walkabout' }).waitFor();
-    assert.ok(searches < 12 + stalls, `17 keys have made ${searches} searches`);
+    assert.deepEqual([...searched], ['harbour', 'harbour walkabout']);
   },
 );
