@@ -165,6 +165,7 @@ const (
 	PaymentJob_CANCEL          PaymentJob_Action = 3
 	PaymentJob_DELETE_CUSTOMER PaymentJob_Action = 4
 	PaymentJob_REFUND          PaymentJob_Action = 5
+	PaymentJob_MARK_DELIVERED  PaymentJob_Action = 6
 )
 
 // Enum value maps for PaymentJob_Action.
@@ -176,6 +177,7 @@ var (
 		3: "CANCEL",
 		4: "DELETE_CUSTOMER",
 		5: "REFUND",
+		6: "MARK_DELIVERED",
 	}
 	PaymentJob_Action_value = map[string]int32{
 		"NONE":            0,
@@ -184,6 +186,7 @@ var (
 		"CANCEL":          3,
 		"DELETE_CUSTOMER": 4,
 		"REFUND":          5,
+		"MARK_DELIVERED":  6,
 	}
 )
 
@@ -211,17 +214,18 @@ func (x PaymentJob_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PaymentJob_Action.Descriptor instead.
 func (PaymentJob_Action) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{33, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type ReportPaymentRequest_Status int32
 
 const (
-	ReportPaymentRequest_OPEN       ReportPaymentRequest_Status = 0
-	ReportPaymentRequest_AUTHORIZED ReportPaymentRequest_Status = 1
-	ReportPaymentRequest_PAID       ReportPaymentRequest_Status = 2
-	ReportPaymentRequest_CANCELED   ReportPaymentRequest_Status = 3
-	ReportPaymentRequest_REFUNDED   ReportPaymentRequest_Status = 4
+	ReportPaymentRequest_OPEN             ReportPaymentRequest_Status = 0
+	ReportPaymentRequest_AUTHORIZED       ReportPaymentRequest_Status = 1
+	ReportPaymentRequest_PAID             ReportPaymentRequest_Status = 2
+	ReportPaymentRequest_CANCELED         ReportPaymentRequest_Status = 3
+	ReportPaymentRequest_REFUNDED         ReportPaymentRequest_Status = 4
+	ReportPaymentRequest_MARKED_DELIVERED ReportPaymentRequest_Status = 5
 )
 
 // Enum value maps for ReportPaymentRequest_Status.
@@ -232,13 +236,15 @@ var (
 		2: "PAID",
 		3: "CANCELED",
 		4: "REFUNDED",
+		5: "MARKED_DELIVERED",
 	}
 	ReportPaymentRequest_Status_value = map[string]int32{
-		"OPEN":       0,
-		"AUTHORIZED": 1,
-		"PAID":       2,
-		"CANCELED":   3,
-		"REFUNDED":   4,
+		"OPEN":             0,
+		"AUTHORIZED":       1,
+		"PAID":             2,
+		"CANCELED":         3,
+		"REFUNDED":         4,
+		"MARKED_DELIVERED": 5,
 	}
 )
 
@@ -266,7 +272,7 @@ func (x ReportPaymentRequest_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReportPaymentRequest_Status.Descriptor instead.
 func (ReportPaymentRequest_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{34, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type PaymentCustomer_Status int32
@@ -321,7 +327,7 @@ func (x PaymentCustomer_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PaymentCustomer_Status.Descriptor instead.
 func (PaymentCustomer_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{56, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{58, 0}
 }
 
 // OrderInfo contains the details that a buyer gives to a seller. Each has up to 128 characters.
@@ -1671,6 +1677,7 @@ type PrepareCheckoutResponse struct {
 	CustomerId        string                 `protobuf:"bytes,7,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`
 	MayCreateCustomer bool                   `protobuf:"varint,8,opt,name=may_create_customer,json=mayCreateCustomer,proto3" json:"may_create_customer,omitempty"`
 	WebhookPath       string                 `protobuf:"bytes,9,opt,name=webhook_path,json=webhookPath,proto3" json:"webhook_path,omitempty"`
+	Bot               uint64                 `protobuf:"varint,10,opt,name=bot,proto3" json:"bot,omitempty"` // The seller's number.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1766,6 +1773,13 @@ func (x *PrepareCheckoutResponse) GetWebhookPath() string {
 		return x.WebhookPath
 	}
 	return ""
+}
+
+func (x *PrepareCheckoutResponse) GetBot() uint64 {
+	if x != nil {
+		return x.Bot
+	}
+	return 0
 }
 
 type RecordCheckoutRequest struct {
@@ -2196,6 +2210,102 @@ func (*RefreshOrderResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{31}
 }
 
+type HasOrderRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        uint64                 `protobuf:"varint,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	OrderId       string                 `protobuf:"bytes,2,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HasOrderRequest) Reset() {
+	*x = HasOrderRequest{}
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HasOrderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HasOrderRequest) ProtoMessage() {}
+
+func (x *HasOrderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HasOrderRequest.ProtoReflect.Descriptor instead.
+func (*HasOrderRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *HasOrderRequest) GetWallet() uint64 {
+	if x != nil {
+		return x.Wallet
+	}
+	return 0
+}
+
+func (x *HasOrderRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+type HasOrderResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HasOrderResponse) Reset() {
+	*x = HasOrderResponse{}
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HasOrderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HasOrderResponse) ProtoMessage() {}
+
+func (x *HasOrderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HasOrderResponse.ProtoReflect.Descriptor instead.
+func (*HasOrderResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *HasOrderResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
 type PaymentJobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        uint64                 `protobuf:"varint,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2206,7 +2316,7 @@ type PaymentJobRequest struct {
 
 func (x *PaymentJobRequest) Reset() {
 	*x = PaymentJobRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[32]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2328,7 @@ func (x *PaymentJobRequest) String() string {
 func (*PaymentJobRequest) ProtoMessage() {}
 
 func (x *PaymentJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[32]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2341,7 @@ func (x *PaymentJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentJobRequest.ProtoReflect.Descriptor instead.
 func (*PaymentJobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PaymentJobRequest) GetWallet() uint64 {
@@ -2259,13 +2369,14 @@ type PaymentJob struct {
 	UserId        string             `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	BotId         string             `protobuf:"bytes,6,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
 	Unrecorded    bool               `protobuf:"varint,7,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"` // Whether the tenant keeps no payment records.
+	Amount        int64              `protobuf:"zigzag64,8,opt,name=amount,proto3" json:"amount,omitempty"`       // The total, for MARK_DELIVERED.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PaymentJob) Reset() {
 	*x = PaymentJob{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[33]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2388,7 @@ func (x *PaymentJob) String() string {
 func (*PaymentJob) ProtoMessage() {}
 
 func (x *PaymentJob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[33]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2401,7 @@ func (x *PaymentJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentJob.ProtoReflect.Descriptor instead.
 func (*PaymentJob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PaymentJob) GetAction() PaymentJob_Action {
@@ -2342,6 +2453,13 @@ func (x *PaymentJob) GetUnrecorded() bool {
 	return false
 }
 
+func (x *PaymentJob) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
 type ReportPaymentRequest struct {
 	state         protoimpl.MessageState      `protogen:"open.v1"`
 	Wallet        uint64                      `protobuf:"varint,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2357,7 +2475,7 @@ type ReportPaymentRequest struct {
 
 func (x *ReportPaymentRequest) Reset() {
 	*x = ReportPaymentRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[34]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2369,7 +2487,7 @@ func (x *ReportPaymentRequest) String() string {
 func (*ReportPaymentRequest) ProtoMessage() {}
 
 func (x *ReportPaymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[34]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2382,7 +2500,7 @@ func (x *ReportPaymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportPaymentRequest.ProtoReflect.Descriptor instead.
 func (*ReportPaymentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReportPaymentRequest) GetWallet() uint64 {
@@ -2442,7 +2560,7 @@ type ReportPaymentResponse struct {
 
 func (x *ReportPaymentResponse) Reset() {
 	*x = ReportPaymentResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[35]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2572,7 @@ func (x *ReportPaymentResponse) String() string {
 func (*ReportPaymentResponse) ProtoMessage() {}
 
 func (x *ReportPaymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[35]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2585,7 @@ func (x *ReportPaymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportPaymentResponse.ProtoReflect.Descriptor instead.
 func (*ReportPaymentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{37}
 }
 
 type ReportCustomerDeletionRequest struct {
@@ -2480,7 +2598,7 @@ type ReportCustomerDeletionRequest struct {
 
 func (x *ReportCustomerDeletionRequest) Reset() {
 	*x = ReportCustomerDeletionRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[36]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2610,7 @@ func (x *ReportCustomerDeletionRequest) String() string {
 func (*ReportCustomerDeletionRequest) ProtoMessage() {}
 
 func (x *ReportCustomerDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[36]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2623,7 @@ func (x *ReportCustomerDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCustomerDeletionRequest.ProtoReflect.Descriptor instead.
 func (*ReportCustomerDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReportCustomerDeletionRequest) GetWallet() uint64 {
@@ -2530,7 +2648,7 @@ type ReportCustomerDeletionResponse struct {
 
 func (x *ReportCustomerDeletionResponse) Reset() {
 	*x = ReportCustomerDeletionResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[37]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2660,7 @@ func (x *ReportCustomerDeletionResponse) String() string {
 func (*ReportCustomerDeletionResponse) ProtoMessage() {}
 
 func (x *ReportCustomerDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[37]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2673,7 @@ func (x *ReportCustomerDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCustomerDeletionResponse.ProtoReflect.Descriptor instead.
 func (*ReportCustomerDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{39}
 }
 
 type CheckOrderRequest struct {
@@ -2567,7 +2685,7 @@ type CheckOrderRequest struct {
 
 func (x *CheckOrderRequest) Reset() {
 	*x = CheckOrderRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[38]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2579,7 +2697,7 @@ func (x *CheckOrderRequest) String() string {
 func (*CheckOrderRequest) ProtoMessage() {}
 
 func (x *CheckOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[38]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2592,7 +2710,7 @@ func (x *CheckOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckOrderRequest.ProtoReflect.Descriptor instead.
 func (*CheckOrderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CheckOrderRequest) GetOrderId() string {
@@ -2610,7 +2728,7 @@ type CheckOrderResponse struct {
 
 func (x *CheckOrderResponse) Reset() {
 	*x = CheckOrderResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[39]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2740,7 @@ func (x *CheckOrderResponse) String() string {
 func (*CheckOrderResponse) ProtoMessage() {}
 
 func (x *CheckOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[39]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2753,7 @@ func (x *CheckOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckOrderResponse.ProtoReflect.Descriptor instead.
 func (*CheckOrderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{41}
 }
 
 type CheckCustomerRequest struct {
@@ -2647,7 +2765,7 @@ type CheckCustomerRequest struct {
 
 func (x *CheckCustomerRequest) Reset() {
 	*x = CheckCustomerRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[40]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2777,7 @@ func (x *CheckCustomerRequest) String() string {
 func (*CheckCustomerRequest) ProtoMessage() {}
 
 func (x *CheckCustomerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[40]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2790,7 @@ func (x *CheckCustomerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCustomerRequest.ProtoReflect.Descriptor instead.
 func (*CheckCustomerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CheckCustomerRequest) GetCustomer() uint64 {
@@ -2690,7 +2808,7 @@ type CheckCustomerResponse struct {
 
 func (x *CheckCustomerResponse) Reset() {
 	*x = CheckCustomerResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[41]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2702,7 +2820,7 @@ func (x *CheckCustomerResponse) String() string {
 func (*CheckCustomerResponse) ProtoMessage() {}
 
 func (x *CheckCustomerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[41]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2715,7 +2833,7 @@ func (x *CheckCustomerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCustomerResponse.ProtoReflect.Descriptor instead.
 func (*CheckCustomerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{43}
 }
 
 type OrderDeliveredRequest struct {
@@ -2727,7 +2845,7 @@ type OrderDeliveredRequest struct {
 
 func (x *OrderDeliveredRequest) Reset() {
 	*x = OrderDeliveredRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[42]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2857,7 @@ func (x *OrderDeliveredRequest) String() string {
 func (*OrderDeliveredRequest) ProtoMessage() {}
 
 func (x *OrderDeliveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[42]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2870,7 @@ func (x *OrderDeliveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderDeliveredRequest.ProtoReflect.Descriptor instead.
 func (*OrderDeliveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *OrderDeliveredRequest) GetOrderId() string {
@@ -2770,7 +2888,7 @@ type OrderDeliveredResponse struct {
 
 func (x *OrderDeliveredResponse) Reset() {
 	*x = OrderDeliveredResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[43]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2782,7 +2900,7 @@ func (x *OrderDeliveredResponse) String() string {
 func (*OrderDeliveredResponse) ProtoMessage() {}
 
 func (x *OrderDeliveredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[43]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2795,7 +2913,7 @@ func (x *OrderDeliveredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderDeliveredResponse.ProtoReflect.Descriptor instead.
 func (*OrderDeliveredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{45}
 }
 
 type PostReceiptRequest struct {
@@ -2807,7 +2925,7 @@ type PostReceiptRequest struct {
 
 func (x *PostReceiptRequest) Reset() {
 	*x = PostReceiptRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[44]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2937,7 @@ func (x *PostReceiptRequest) String() string {
 func (*PostReceiptRequest) ProtoMessage() {}
 
 func (x *PostReceiptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[44]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2950,7 @@ func (x *PostReceiptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostReceiptRequest.ProtoReflect.Descriptor instead.
 func (*PostReceiptRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PostReceiptRequest) GetReceipt() *PaymentReceipt {
@@ -2850,7 +2968,7 @@ type PostReceiptResponse struct {
 
 func (x *PostReceiptResponse) Reset() {
 	*x = PostReceiptResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[45]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2862,7 +2980,7 @@ func (x *PostReceiptResponse) String() string {
 func (*PostReceiptResponse) ProtoMessage() {}
 
 func (x *PostReceiptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[45]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2875,7 +2993,7 @@ func (x *PostReceiptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostReceiptResponse.ProtoReflect.Descriptor instead.
 func (*PostReceiptResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{47}
 }
 
 type NotifySellerRequest struct {
@@ -2888,7 +3006,7 @@ type NotifySellerRequest struct {
 
 func (x *NotifySellerRequest) Reset() {
 	*x = NotifySellerRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[46]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2900,7 +3018,7 @@ func (x *NotifySellerRequest) String() string {
 func (*NotifySellerRequest) ProtoMessage() {}
 
 func (x *NotifySellerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[46]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +3031,7 @@ func (x *NotifySellerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifySellerRequest.ProtoReflect.Descriptor instead.
 func (*NotifySellerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NotifySellerRequest) GetBot() uint64 {
@@ -2938,7 +3056,7 @@ type NotifySellerResponse struct {
 
 func (x *NotifySellerResponse) Reset() {
 	*x = NotifySellerResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[47]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2950,7 +3068,7 @@ func (x *NotifySellerResponse) String() string {
 func (*NotifySellerResponse) ProtoMessage() {}
 
 func (x *NotifySellerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[47]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2963,7 +3081,7 @@ func (x *NotifySellerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifySellerResponse.ProtoReflect.Descriptor instead.
 func (*NotifySellerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{49}
 }
 
 type LinkWalletRequest struct {
@@ -2975,7 +3093,7 @@ type LinkWalletRequest struct {
 
 func (x *LinkWalletRequest) Reset() {
 	*x = LinkWalletRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[48]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2987,7 +3105,7 @@ func (x *LinkWalletRequest) String() string {
 func (*LinkWalletRequest) ProtoMessage() {}
 
 func (x *LinkWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[48]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3118,7 @@ func (x *LinkWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletRequest.ProtoReflect.Descriptor instead.
 func (*LinkWalletRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LinkWalletRequest) GetWallet() uint64 {
@@ -3018,7 +3136,7 @@ type LinkWalletResponse struct {
 
 func (x *LinkWalletResponse) Reset() {
 	*x = LinkWalletResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[49]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3148,7 @@ func (x *LinkWalletResponse) String() string {
 func (*LinkWalletResponse) ProtoMessage() {}
 
 func (x *LinkWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[49]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3161,7 @@ func (x *LinkWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletResponse.ProtoReflect.Descriptor instead.
 func (*LinkWalletResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{51}
 }
 
 type ForgetUserPaymentDataRequest struct {
@@ -3054,7 +3172,7 @@ type ForgetUserPaymentDataRequest struct {
 
 func (x *ForgetUserPaymentDataRequest) Reset() {
 	*x = ForgetUserPaymentDataRequest{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[50]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3066,7 +3184,7 @@ func (x *ForgetUserPaymentDataRequest) String() string {
 func (*ForgetUserPaymentDataRequest) ProtoMessage() {}
 
 func (x *ForgetUserPaymentDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[50]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3079,7 +3197,7 @@ func (x *ForgetUserPaymentDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUserPaymentDataRequest.ProtoReflect.Descriptor instead.
 func (*ForgetUserPaymentDataRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{52}
 }
 
 type ForgetUserPaymentDataResponse struct {
@@ -3090,7 +3208,7 @@ type ForgetUserPaymentDataResponse struct {
 
 func (x *ForgetUserPaymentDataResponse) Reset() {
 	*x = ForgetUserPaymentDataResponse{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[51]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3102,7 +3220,7 @@ func (x *ForgetUserPaymentDataResponse) String() string {
 func (*ForgetUserPaymentDataResponse) ProtoMessage() {}
 
 func (x *ForgetUserPaymentDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[51]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3115,7 +3233,7 @@ func (x *ForgetUserPaymentDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUserPaymentDataResponse.ProtoReflect.Descriptor instead.
 func (*ForgetUserPaymentDataResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{53}
 }
 
 // PaymentJobDue tells the server to contact a provider about an order or a customer. Clients never receive it.
@@ -3129,7 +3247,7 @@ type PaymentJobDue struct {
 
 func (x *PaymentJobDue) Reset() {
 	*x = PaymentJobDue{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[52]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3259,7 @@ func (x *PaymentJobDue) String() string {
 func (*PaymentJobDue) ProtoMessage() {}
 
 func (x *PaymentJobDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[52]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3272,7 @@ func (x *PaymentJobDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentJobDue.ProtoReflect.Descriptor instead.
 func (*PaymentJobDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PaymentJobDue) GetOrderId() string {
@@ -3181,7 +3299,7 @@ type BotMerchant struct {
 
 func (x *BotMerchant) Reset() {
 	*x = BotMerchant{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[53]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3193,7 +3311,7 @@ func (x *BotMerchant) String() string {
 func (*BotMerchant) ProtoMessage() {}
 
 func (x *BotMerchant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[53]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3206,7 +3324,7 @@ func (x *BotMerchant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotMerchant.ProtoReflect.Descriptor instead.
 func (*BotMerchant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BotMerchant) GetSealedAccount() []byte {
@@ -3226,13 +3344,15 @@ type StoredOrder struct {
 	ChangedAt      int64                  `protobuf:"varint,5,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"` // When the order entered its state, in Unix milliseconds.
 	Order          *Order                 `protobuf:"bytes,6,opt,name=order,proto3" json:"order,omitempty"`
 	Details        *StoredOrder_Details   `protobuf:"bytes,7,opt,name=details,proto3" json:"details,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The checkout, account and total of an order that its bot has confirmed, until the ledger of refunds has them.
+	Delivered     *StoredOrder_Details `protobuf:"bytes,8,opt,name=delivered,proto3" json:"delivered,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredOrder) Reset() {
 	*x = StoredOrder{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[54]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3364,7 @@ func (x *StoredOrder) String() string {
 func (*StoredOrder) ProtoMessage() {}
 
 func (x *StoredOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[54]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3377,7 @@ func (x *StoredOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredOrder.ProtoReflect.Descriptor instead.
 func (*StoredOrder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoredOrder) GetUserId() string {
@@ -3309,6 +3429,13 @@ func (x *StoredOrder) GetDetails() *StoredOrder_Details {
 	return nil
 }
 
+func (x *StoredOrder) GetDelivered() *StoredOrder_Details {
+	if x != nil {
+		return x.Delivered
+	}
+	return nil
+}
+
 // SavedOrderInfo contains the details that a user chose to save.
 type SavedOrderInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3320,7 +3447,7 @@ type SavedOrderInfo struct {
 
 func (x *SavedOrderInfo) Reset() {
 	*x = SavedOrderInfo{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[55]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3332,7 +3459,7 @@ func (x *SavedOrderInfo) String() string {
 func (*SavedOrderInfo) ProtoMessage() {}
 
 func (x *SavedOrderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[55]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3345,7 +3472,7 @@ func (x *SavedOrderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedOrderInfo.ProtoReflect.Descriptor instead.
 func (*SavedOrderInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SavedOrderInfo) GetUserId() string {
@@ -3378,7 +3505,7 @@ type PaymentCustomer struct {
 
 func (x *PaymentCustomer) Reset() {
 	*x = PaymentCustomer{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[56]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3517,7 @@ func (x *PaymentCustomer) String() string {
 func (*PaymentCustomer) ProtoMessage() {}
 
 func (x *PaymentCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[56]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3403,7 +3530,7 @@ func (x *PaymentCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentCustomer.ProtoReflect.Descriptor instead.
 func (*PaymentCustomer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PaymentCustomer) GetUserId() string {
@@ -3467,7 +3594,7 @@ type SavedPaymentDataResponse_Provider struct {
 
 func (x *SavedPaymentDataResponse_Provider) Reset() {
 	*x = SavedPaymentDataResponse_Provider{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[57]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3479,7 +3606,7 @@ func (x *SavedPaymentDataResponse_Provider) String() string {
 func (*SavedPaymentDataResponse_Provider) ProtoMessage() {}
 
 func (x *SavedPaymentDataResponse_Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[57]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3663,7 @@ type StoredOrder_Details struct {
 
 func (x *StoredOrder_Details) Reset() {
 	*x = StoredOrder_Details{}
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[58]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +3675,7 @@ func (x *StoredOrder_Details) String() string {
 func (*StoredOrder_Details) ProtoMessage() {}
 
 func (x *StoredOrder_Details) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[58]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3561,7 +3688,7 @@ func (x *StoredOrder_Details) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredOrder_Details.ProtoReflect.Descriptor instead.
 func (*StoredOrder_Details) Descriptor() ([]byte, []int) {
-	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{54, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{56, 0}
 }
 
 func (x *StoredOrder_Details) GetTitle() string {
@@ -3757,7 +3884,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x0fMerchantRequest\x12\x10\n" +
 	"\x03bot\x18\x01 \x01(\x04R\x03bot\"U\n" +
 	"\x16PrepareCheckoutRequest\x12;\n" +
-	"\bcheckout\x18\x01 \x01(\v2\x1f.kith.v1.PaymentCheckoutRequestR\bcheckout\"\xb3\x02\n" +
+	"\bcheckout\x18\x01 \x01(\v2\x1f.kith.v1.PaymentCheckoutRequestR\bcheckout\"\xc5\x02\n" +
 	"\x17PrepareCheckoutResponse\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x122\n" +
 	"\aaccount\x18\x02 \x01(\v2\x18.kith.v1.MerchantAccountR\aaccount\x12\x14\n" +
@@ -3768,7 +3895,9 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\vcustomer_id\x18\a \x01(\tR\n" +
 	"customerId\x12.\n" +
 	"\x13may_create_customer\x18\b \x01(\bR\x11mayCreateCustomer\x12!\n" +
-	"\fwebhook_path\x18\t \x01(\tR\vwebhookPath\"\xa8\x01\n" +
+	"\fwebhook_path\x18\t \x01(\tR\vwebhookPath\x12\x10\n" +
+	"\x03bot\x18\n" +
+	" \x01(\x04R\x03bot\"\xa8\x01\n" +
 	"\x15RecordCheckoutRequest\x12;\n" +
 	"\bcheckout\x18\x01 \x01(\v2\x1f.kith.v1.PaymentCheckoutRequestR\bcheckout\x12\x1f\n" +
 	"\vcheckout_id\x18\x02 \x01(\tR\n" +
@@ -3801,10 +3930,15 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12\x10\n" +
 	"\x03bot\x18\x03 \x01(\x04R\x03bot\"\x16\n" +
-	"\x14RefreshOrderResponse\"=\n" +
+	"\x14RefreshOrderResponse\"D\n" +
+	"\x0fHasOrderRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x19\n" +
+	"\border_id\x18\x02 \x01(\tR\aorderId\"$\n" +
+	"\x10HasOrderResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"=\n" +
 	"\x11PaymentJobRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xee\x02\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x9a\x03\n" +
 	"\n" +
 	"PaymentJob\x122\n" +
 	"\x06action\x18\x01 \x01(\x0e2\x1a.kith.v1.PaymentJob.ActionR\x06action\x12\x1b\n" +
@@ -3815,7 +3949,8 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x06bot_id\x18\x06 \x01(\tR\x05botId\x12\x1e\n" +
 	"\n" +
 	"unrecorded\x18\a \x01(\bR\n" +
-	"unrecorded\"W\n" +
+	"unrecorded\x12\x16\n" +
+	"\x06amount\x18\b \x01(\x12R\x06amount\"k\n" +
 	"\x06Action\x12\b\n" +
 	"\x04NONE\x10\x00\x12\t\n" +
 	"\x05FETCH\x10\x01\x12\v\n" +
@@ -3824,7 +3959,8 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x06CANCEL\x10\x03\x12\x13\n" +
 	"\x0fDELETE_CUSTOMER\x10\x04\x12\n" +
 	"\n" +
-	"\x06REFUND\x10\x05\"\xc2\x02\n" +
+	"\x06REFUND\x10\x05\x12\x12\n" +
+	"\x0eMARK_DELIVERED\x10\x06\"\xd8\x02\n" +
 	"\x14ReportPaymentRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12<\n" +
@@ -3833,14 +3969,15 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x16\n" +
 	"\x06amount\x18\x06 \x01(\x12R\x06amount\x12\x1d\n" +
 	"\n" +
-	"payment_id\x18\a \x01(\tR\tpaymentId\"H\n" +
+	"payment_id\x18\a \x01(\tR\tpaymentId\"^\n" +
 	"\x06Status\x12\b\n" +
 	"\x04OPEN\x10\x00\x12\x0e\n" +
 	"\n" +
 	"AUTHORIZED\x10\x01\x12\b\n" +
 	"\x04PAID\x10\x02\x12\f\n" +
 	"\bCANCELED\x10\x03\x12\f\n" +
-	"\bREFUNDED\x10\x04\"\x17\n" +
+	"\bREFUNDED\x10\x04\x12\x14\n" +
+	"\x10MARKED_DELIVERED\x10\x05\"\x17\n" +
 	"\x15ReportPaymentResponse\"S\n" +
 	"\x1dReportCustomerDeletionRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\x04R\x06wallet\x12\x1a\n" +
@@ -3871,7 +4008,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\bcustomer\x18\x02 \x01(\x04R\bcustomer:\v\x92\xb5\x18\a\b\xd0\t\x10\x02\x18\x01\"a\n" +
 	"\vBotMerchant\x12%\n" +
-	"\x0esealed_account\x18\x01 \x01(\fR\rsealedAccount:+\x9a\xb5\x18'\b\xb8\b\x1a\x1cto let a bot accept payments0\x01@\x01X\x01\"\x93\x06\n" +
+	"\x0esealed_account\x18\x01 \x01(\fR\rsealedAccount:+\x9a\xb5\x18'\b\xb8\b\x1a\x1cto let a bot accept payments0\x01@\x01X\x01\"\xd5\x06\n" +
 	"\vStoredOrder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x15\n" +
 	"\x06bot_id\x18\x02 \x01(\tR\x05botId\x12'\n" +
@@ -3880,7 +4017,8 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\n" +
 	"changed_at\x18\x05 \x01(\x03R\tchangedAt\x12$\n" +
 	"\x05order\x18\x06 \x01(\v2\x0e.kith.v1.OrderR\x05order\x126\n" +
-	"\adetails\x18\a \x01(\v2\x1c.kith.v1.StoredOrder.DetailsR\adetails\x1a\xa9\x03\n" +
+	"\adetails\x18\a \x01(\v2\x1c.kith.v1.StoredOrder.DetailsR\adetails\x12@\n" +
+	"\tdelivered\x18\b \x01(\v2\x1c.kith.v1.StoredOrder.DetailsB\x04\xb0\xb5\x18\x01R\tdelivered\x1a\xa9\x03\n" +
 	"\aDetails\x12\x14\n" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x16\n" +
@@ -3916,7 +4054,7 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x05SAVED\x10\x01\x12\f\n" +
 	"\bDELETING\x10\x02\x12\v\n" +
 	"\aDELETED\x10\x03\x12\x13\n" +
-	"\x0fDELETION_FAILED\x10\x04:s\x9a\xb5\x18o\b\xbb\b\x1aBto use and delete the cards that you saved with a payment provider*\x14payments/saved_cards0\x01@\x01J\x01\x06X\x01j\auser_id2\x8e\x13\n" +
+	"\x0fDELETION_FAILED\x10\x04:s\x9a\xb5\x18o\b\xbb\b\x1aBto use and delete the cards that you saved with a payment provider*\x14payments/saved_cards0\x01@\x01J\x01\x06X\x01j\auser_id2\xe6\x13\n" +
 	"\bPayments\x12Q\n" +
 	"\x04Form\x12\x1b.kith.v1.PaymentFormRequest\x1a\x1c.kith.v1.PaymentFormResponse\"\x0e\x8a\xb5\x18\a\b\x04@\x01\xb8\x01\x01\x90\x02\x01\x12T\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginPaymentRequest\x1a\x1d.kith.v1.BeginPaymentResponse\"\x0e\x8a\xb5\x18\n" +
@@ -3934,7 +4072,8 @@ const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\x0eRecordCheckout\x12\x1e.kith.v1.RecordCheckoutRequest\x1a .kith.v1.PaymentCheckoutResponse\"\r\x8a\xb5\x18\t\b\x04(\x01@\x01\xb8\x01\x01\x12_\n" +
 	"\vSellerOrder\x12\x1b.kith.v1.SellerOrderRequest\x1a\x1c.kith.v1.SellerOrderResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06wallet(\x01@\x01\x90\x02\x01\x12W\n" +
 	"\x06Answer\x12\x1b.kith.v1.AnswerOrderRequest\x1a\x1c.kith.v1.AnswerOrderResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x06wallet(\x01@\x01\x12Z\n" +
-	"\aRefresh\x12\x1c.kith.v1.RefreshOrderRequest\x1a\x1d.kith.v1.RefreshOrderResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x06wallet(\x01@\x01\x12M\n" +
+	"\aRefresh\x12\x1c.kith.v1.RefreshOrderRequest\x1a\x1d.kith.v1.RefreshOrderResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x06wallet(\x01@\x01\x12V\n" +
+	"\bHasOrder\x12\x18.kith.v1.HasOrderRequest\x1a\x19.kith.v1.HasOrderResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06wallet(\x01@\x02\x90\x02\x01\x12M\n" +
 	"\x03Job\x12\x1a.kith.v1.PaymentJobRequest\x1a\x13.kith.v1.PaymentJob\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06wallet(\x01@\x01\x90\x02\x01\x12]\n" +
 	"\x06Report\x12\x1d.kith.v1.ReportPaymentRequest\x1a\x1e.kith.v1.ReportPaymentResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06wallet(\x010\x01@\x01\x12w\n" +
 	"\x0eReportDeletion\x12&.kith.v1.ReportCustomerDeletionRequest\x1a'.kith.v1.ReportCustomerDeletionResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06wallet(\x010\x01@\x01\x12S\n" +
@@ -4009,7 +4148,7 @@ func file_actors_feature_billing_payments_payments_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_billing_payments_payments_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_actors_feature_billing_payments_payments_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_actors_feature_billing_payments_payments_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_actors_feature_billing_payments_payments_proto_goTypes = []any{
 	(Order_State)(0),                          // 0: kith.v1.Order.State
 	(Order_Failure)(0),                        // 1: kith.v1.Order.Failure
@@ -4048,52 +4187,54 @@ var file_actors_feature_billing_payments_payments_proto_goTypes = []any{
 	(*AnswerOrderResponse)(nil),               // 34: kith.v1.AnswerOrderResponse
 	(*RefreshOrderRequest)(nil),               // 35: kith.v1.RefreshOrderRequest
 	(*RefreshOrderResponse)(nil),              // 36: kith.v1.RefreshOrderResponse
-	(*PaymentJobRequest)(nil),                 // 37: kith.v1.PaymentJobRequest
-	(*PaymentJob)(nil),                        // 38: kith.v1.PaymentJob
-	(*ReportPaymentRequest)(nil),              // 39: kith.v1.ReportPaymentRequest
-	(*ReportPaymentResponse)(nil),             // 40: kith.v1.ReportPaymentResponse
-	(*ReportCustomerDeletionRequest)(nil),     // 41: kith.v1.ReportCustomerDeletionRequest
-	(*ReportCustomerDeletionResponse)(nil),    // 42: kith.v1.ReportCustomerDeletionResponse
-	(*CheckOrderRequest)(nil),                 // 43: kith.v1.CheckOrderRequest
-	(*CheckOrderResponse)(nil),                // 44: kith.v1.CheckOrderResponse
-	(*CheckCustomerRequest)(nil),              // 45: kith.v1.CheckCustomerRequest
-	(*CheckCustomerResponse)(nil),             // 46: kith.v1.CheckCustomerResponse
-	(*OrderDeliveredRequest)(nil),             // 47: kith.v1.OrderDeliveredRequest
-	(*OrderDeliveredResponse)(nil),            // 48: kith.v1.OrderDeliveredResponse
-	(*PostReceiptRequest)(nil),                // 49: kith.v1.PostReceiptRequest
-	(*PostReceiptResponse)(nil),               // 50: kith.v1.PostReceiptResponse
-	(*NotifySellerRequest)(nil),               // 51: kith.v1.NotifySellerRequest
-	(*NotifySellerResponse)(nil),              // 52: kith.v1.NotifySellerResponse
-	(*LinkWalletRequest)(nil),                 // 53: kith.v1.LinkWalletRequest
-	(*LinkWalletResponse)(nil),                // 54: kith.v1.LinkWalletResponse
-	(*ForgetUserPaymentDataRequest)(nil),      // 55: kith.v1.ForgetUserPaymentDataRequest
-	(*ForgetUserPaymentDataResponse)(nil),     // 56: kith.v1.ForgetUserPaymentDataResponse
-	(*PaymentJobDue)(nil),                     // 57: kith.v1.PaymentJobDue
-	(*BotMerchant)(nil),                       // 58: kith.v1.BotMerchant
-	(*StoredOrder)(nil),                       // 59: kith.v1.StoredOrder
-	(*SavedOrderInfo)(nil),                    // 60: kith.v1.SavedOrderInfo
-	(*PaymentCustomer)(nil),                   // 61: kith.v1.PaymentCustomer
-	(*SavedPaymentDataResponse_Provider)(nil), // 62: kith.v1.SavedPaymentDataResponse.Provider
-	(*StoredOrder_Details)(nil),               // 63: kith.v1.StoredOrder.Details
-	(*LabeledPrice)(nil),                      // 64: kith.v1.LabeledPrice
-	(*Invoice)(nil),                           // 65: kith.v1.Invoice
-	(*PaymentReceipt)(nil),                    // 66: kith.v1.PaymentReceipt
+	(*HasOrderRequest)(nil),                   // 37: kith.v1.HasOrderRequest
+	(*HasOrderResponse)(nil),                  // 38: kith.v1.HasOrderResponse
+	(*PaymentJobRequest)(nil),                 // 39: kith.v1.PaymentJobRequest
+	(*PaymentJob)(nil),                        // 40: kith.v1.PaymentJob
+	(*ReportPaymentRequest)(nil),              // 41: kith.v1.ReportPaymentRequest
+	(*ReportPaymentResponse)(nil),             // 42: kith.v1.ReportPaymentResponse
+	(*ReportCustomerDeletionRequest)(nil),     // 43: kith.v1.ReportCustomerDeletionRequest
+	(*ReportCustomerDeletionResponse)(nil),    // 44: kith.v1.ReportCustomerDeletionResponse
+	(*CheckOrderRequest)(nil),                 // 45: kith.v1.CheckOrderRequest
+	(*CheckOrderResponse)(nil),                // 46: kith.v1.CheckOrderResponse
+	(*CheckCustomerRequest)(nil),              // 47: kith.v1.CheckCustomerRequest
+	(*CheckCustomerResponse)(nil),             // 48: kith.v1.CheckCustomerResponse
+	(*OrderDeliveredRequest)(nil),             // 49: kith.v1.OrderDeliveredRequest
+	(*OrderDeliveredResponse)(nil),            // 50: kith.v1.OrderDeliveredResponse
+	(*PostReceiptRequest)(nil),                // 51: kith.v1.PostReceiptRequest
+	(*PostReceiptResponse)(nil),               // 52: kith.v1.PostReceiptResponse
+	(*NotifySellerRequest)(nil),               // 53: kith.v1.NotifySellerRequest
+	(*NotifySellerResponse)(nil),              // 54: kith.v1.NotifySellerResponse
+	(*LinkWalletRequest)(nil),                 // 55: kith.v1.LinkWalletRequest
+	(*LinkWalletResponse)(nil),                // 56: kith.v1.LinkWalletResponse
+	(*ForgetUserPaymentDataRequest)(nil),      // 57: kith.v1.ForgetUserPaymentDataRequest
+	(*ForgetUserPaymentDataResponse)(nil),     // 58: kith.v1.ForgetUserPaymentDataResponse
+	(*PaymentJobDue)(nil),                     // 59: kith.v1.PaymentJobDue
+	(*BotMerchant)(nil),                       // 60: kith.v1.BotMerchant
+	(*StoredOrder)(nil),                       // 61: kith.v1.StoredOrder
+	(*SavedOrderInfo)(nil),                    // 62: kith.v1.SavedOrderInfo
+	(*PaymentCustomer)(nil),                   // 63: kith.v1.PaymentCustomer
+	(*SavedPaymentDataResponse_Provider)(nil), // 64: kith.v1.SavedPaymentDataResponse.Provider
+	(*StoredOrder_Details)(nil),               // 65: kith.v1.StoredOrder.Details
+	(*LabeledPrice)(nil),                      // 66: kith.v1.LabeledPrice
+	(*Invoice)(nil),                           // 67: kith.v1.Invoice
+	(*PaymentReceipt)(nil),                    // 68: kith.v1.PaymentReceipt
 }
 var file_actors_feature_billing_payments_payments_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.OrderInfo.shipping_address:type_name -> kith.v1.ShippingAddress
-	64, // 1: kith.v1.ShippingOption.prices:type_name -> kith.v1.LabeledPrice
+	66, // 1: kith.v1.ShippingOption.prices:type_name -> kith.v1.LabeledPrice
 	0,  // 2: kith.v1.Order.state:type_name -> kith.v1.Order.State
 	1,  // 3: kith.v1.Order.failure:type_name -> kith.v1.Order.Failure
 	7,  // 4: kith.v1.Order.shipping_options:type_name -> kith.v1.ShippingOption
-	65, // 5: kith.v1.PaymentFormResponse.invoice:type_name -> kith.v1.Invoice
+	67, // 5: kith.v1.PaymentFormResponse.invoice:type_name -> kith.v1.Invoice
 	5,  // 6: kith.v1.PaymentFormResponse.saved_info:type_name -> kith.v1.OrderInfo
 	8,  // 7: kith.v1.PaymentFormResponse.last_order:type_name -> kith.v1.Order
 	5,  // 8: kith.v1.BeginPaymentRequest.order_info:type_name -> kith.v1.OrderInfo
 	8,  // 9: kith.v1.BeginPaymentResponse.order:type_name -> kith.v1.Order
 	8,  // 10: kith.v1.GetPaymentOrderResponse.order:type_name -> kith.v1.Order
 	5,  // 11: kith.v1.SavedPaymentDataResponse.order_info:type_name -> kith.v1.OrderInfo
-	62, // 12: kith.v1.SavedPaymentDataResponse.providers:type_name -> kith.v1.SavedPaymentDataResponse.Provider
-	65, // 13: kith.v1.PrepareInvoiceRequest.invoice:type_name -> kith.v1.Invoice
+	64, // 12: kith.v1.SavedPaymentDataResponse.providers:type_name -> kith.v1.SavedPaymentDataResponse.Provider
+	67, // 13: kith.v1.PrepareInvoiceRequest.invoice:type_name -> kith.v1.Invoice
 	13, // 14: kith.v1.PrepareCheckoutRequest.checkout:type_name -> kith.v1.PaymentCheckoutRequest
 	24, // 15: kith.v1.PrepareCheckoutResponse.account:type_name -> kith.v1.MerchantAccount
 	13, // 16: kith.v1.RecordCheckoutRequest.checkout:type_name -> kith.v1.PaymentCheckoutRequest
@@ -4103,72 +4244,75 @@ var file_actors_feature_billing_payments_payments_proto_depIdxs = []int32{
 	7,  // 20: kith.v1.AnswerOrderRequest.shipping_options:type_name -> kith.v1.ShippingOption
 	2,  // 21: kith.v1.PaymentJob.action:type_name -> kith.v1.PaymentJob.Action
 	24, // 22: kith.v1.PaymentJob.accounts:type_name -> kith.v1.MerchantAccount
-	57, // 23: kith.v1.PaymentJob.subject:type_name -> kith.v1.PaymentJobDue
+	59, // 23: kith.v1.PaymentJob.subject:type_name -> kith.v1.PaymentJobDue
 	3,  // 24: kith.v1.ReportPaymentRequest.status:type_name -> kith.v1.ReportPaymentRequest.Status
-	66, // 25: kith.v1.PostReceiptRequest.receipt:type_name -> kith.v1.PaymentReceipt
+	68, // 25: kith.v1.PostReceiptRequest.receipt:type_name -> kith.v1.PaymentReceipt
 	8,  // 26: kith.v1.StoredOrder.order:type_name -> kith.v1.Order
-	63, // 27: kith.v1.StoredOrder.details:type_name -> kith.v1.StoredOrder.Details
-	5,  // 28: kith.v1.SavedOrderInfo.order_info:type_name -> kith.v1.OrderInfo
-	4,  // 29: kith.v1.PaymentCustomer.status:type_name -> kith.v1.PaymentCustomer.Status
-	4,  // 30: kith.v1.SavedPaymentDataResponse.Provider.status:type_name -> kith.v1.PaymentCustomer.Status
-	5,  // 31: kith.v1.StoredOrder.Details.order_info:type_name -> kith.v1.OrderInfo
-	9,  // 32: kith.v1.Payments.Form:input_type -> kith.v1.PaymentFormRequest
-	11, // 33: kith.v1.Payments.Begin:input_type -> kith.v1.BeginPaymentRequest
-	13, // 34: kith.v1.Payments.Checkout:input_type -> kith.v1.PaymentCheckoutRequest
-	15, // 35: kith.v1.Payments.GetOrder:input_type -> kith.v1.GetPaymentOrderRequest
-	17, // 36: kith.v1.Payments.Saved:input_type -> kith.v1.SavedPaymentDataRequest
-	19, // 37: kith.v1.Payments.Forget:input_type -> kith.v1.ForgetPaymentDataRequest
-	21, // 38: kith.v1.Payments.SetProvider:input_type -> kith.v1.SetPaymentProviderRequest
-	22, // 39: kith.v1.Payments.GetProvider:input_type -> kith.v1.GetPaymentProviderRequest
-	25, // 40: kith.v1.Payments.PrepareInvoice:input_type -> kith.v1.PrepareInvoiceRequest
-	26, // 41: kith.v1.Payments.ReadInvoice:input_type -> kith.v1.ReadInvoiceRequest
-	27, // 42: kith.v1.Payments.Merchant:input_type -> kith.v1.MerchantRequest
-	28, // 43: kith.v1.Payments.PrepareCheckout:input_type -> kith.v1.PrepareCheckoutRequest
-	30, // 44: kith.v1.Payments.RecordCheckout:input_type -> kith.v1.RecordCheckoutRequest
-	31, // 45: kith.v1.Payments.SellerOrder:input_type -> kith.v1.SellerOrderRequest
-	33, // 46: kith.v1.Payments.Answer:input_type -> kith.v1.AnswerOrderRequest
-	35, // 47: kith.v1.Payments.Refresh:input_type -> kith.v1.RefreshOrderRequest
-	37, // 48: kith.v1.Payments.Job:input_type -> kith.v1.PaymentJobRequest
-	39, // 49: kith.v1.Payments.Report:input_type -> kith.v1.ReportPaymentRequest
-	41, // 50: kith.v1.Payments.ReportDeletion:input_type -> kith.v1.ReportCustomerDeletionRequest
-	43, // 51: kith.v1.Payments.CheckOrder:input_type -> kith.v1.CheckOrderRequest
-	45, // 52: kith.v1.Payments.CheckCustomer:input_type -> kith.v1.CheckCustomerRequest
-	47, // 53: kith.v1.Payments.Delivered:input_type -> kith.v1.OrderDeliveredRequest
-	49, // 54: kith.v1.Payments.PostReceipt:input_type -> kith.v1.PostReceiptRequest
-	51, // 55: kith.v1.Payments.NotifySeller:input_type -> kith.v1.NotifySellerRequest
-	53, // 56: kith.v1.Payments.LinkWallet:input_type -> kith.v1.LinkWalletRequest
-	55, // 57: kith.v1.Payments.ForgetUserData:input_type -> kith.v1.ForgetUserPaymentDataRequest
-	10, // 58: kith.v1.Payments.Form:output_type -> kith.v1.PaymentFormResponse
-	12, // 59: kith.v1.Payments.Begin:output_type -> kith.v1.BeginPaymentResponse
-	14, // 60: kith.v1.Payments.Checkout:output_type -> kith.v1.PaymentCheckoutResponse
-	16, // 61: kith.v1.Payments.GetOrder:output_type -> kith.v1.GetPaymentOrderResponse
-	18, // 62: kith.v1.Payments.Saved:output_type -> kith.v1.SavedPaymentDataResponse
-	20, // 63: kith.v1.Payments.Forget:output_type -> kith.v1.ForgetPaymentDataResponse
-	23, // 64: kith.v1.Payments.SetProvider:output_type -> kith.v1.PaymentProviderInfo
-	23, // 65: kith.v1.Payments.GetProvider:output_type -> kith.v1.PaymentProviderInfo
-	65, // 66: kith.v1.Payments.PrepareInvoice:output_type -> kith.v1.Invoice
-	65, // 67: kith.v1.Payments.ReadInvoice:output_type -> kith.v1.Invoice
-	24, // 68: kith.v1.Payments.Merchant:output_type -> kith.v1.MerchantAccount
-	29, // 69: kith.v1.Payments.PrepareCheckout:output_type -> kith.v1.PrepareCheckoutResponse
-	14, // 70: kith.v1.Payments.RecordCheckout:output_type -> kith.v1.PaymentCheckoutResponse
-	32, // 71: kith.v1.Payments.SellerOrder:output_type -> kith.v1.SellerOrderResponse
-	34, // 72: kith.v1.Payments.Answer:output_type -> kith.v1.AnswerOrderResponse
-	36, // 73: kith.v1.Payments.Refresh:output_type -> kith.v1.RefreshOrderResponse
-	38, // 74: kith.v1.Payments.Job:output_type -> kith.v1.PaymentJob
-	40, // 75: kith.v1.Payments.Report:output_type -> kith.v1.ReportPaymentResponse
-	42, // 76: kith.v1.Payments.ReportDeletion:output_type -> kith.v1.ReportCustomerDeletionResponse
-	44, // 77: kith.v1.Payments.CheckOrder:output_type -> kith.v1.CheckOrderResponse
-	46, // 78: kith.v1.Payments.CheckCustomer:output_type -> kith.v1.CheckCustomerResponse
-	48, // 79: kith.v1.Payments.Delivered:output_type -> kith.v1.OrderDeliveredResponse
-	50, // 80: kith.v1.Payments.PostReceipt:output_type -> kith.v1.PostReceiptResponse
-	52, // 81: kith.v1.Payments.NotifySeller:output_type -> kith.v1.NotifySellerResponse
-	54, // 82: kith.v1.Payments.LinkWallet:output_type -> kith.v1.LinkWalletResponse
-	56, // 83: kith.v1.Payments.ForgetUserData:output_type -> kith.v1.ForgetUserPaymentDataResponse
-	58, // [58:84] is the sub-list for method output_type
-	32, // [32:58] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	65, // 27: kith.v1.StoredOrder.details:type_name -> kith.v1.StoredOrder.Details
+	65, // 28: kith.v1.StoredOrder.delivered:type_name -> kith.v1.StoredOrder.Details
+	5,  // 29: kith.v1.SavedOrderInfo.order_info:type_name -> kith.v1.OrderInfo
+	4,  // 30: kith.v1.PaymentCustomer.status:type_name -> kith.v1.PaymentCustomer.Status
+	4,  // 31: kith.v1.SavedPaymentDataResponse.Provider.status:type_name -> kith.v1.PaymentCustomer.Status
+	5,  // 32: kith.v1.StoredOrder.Details.order_info:type_name -> kith.v1.OrderInfo
+	9,  // 33: kith.v1.Payments.Form:input_type -> kith.v1.PaymentFormRequest
+	11, // 34: kith.v1.Payments.Begin:input_type -> kith.v1.BeginPaymentRequest
+	13, // 35: kith.v1.Payments.Checkout:input_type -> kith.v1.PaymentCheckoutRequest
+	15, // 36: kith.v1.Payments.GetOrder:input_type -> kith.v1.GetPaymentOrderRequest
+	17, // 37: kith.v1.Payments.Saved:input_type -> kith.v1.SavedPaymentDataRequest
+	19, // 38: kith.v1.Payments.Forget:input_type -> kith.v1.ForgetPaymentDataRequest
+	21, // 39: kith.v1.Payments.SetProvider:input_type -> kith.v1.SetPaymentProviderRequest
+	22, // 40: kith.v1.Payments.GetProvider:input_type -> kith.v1.GetPaymentProviderRequest
+	25, // 41: kith.v1.Payments.PrepareInvoice:input_type -> kith.v1.PrepareInvoiceRequest
+	26, // 42: kith.v1.Payments.ReadInvoice:input_type -> kith.v1.ReadInvoiceRequest
+	27, // 43: kith.v1.Payments.Merchant:input_type -> kith.v1.MerchantRequest
+	28, // 44: kith.v1.Payments.PrepareCheckout:input_type -> kith.v1.PrepareCheckoutRequest
+	30, // 45: kith.v1.Payments.RecordCheckout:input_type -> kith.v1.RecordCheckoutRequest
+	31, // 46: kith.v1.Payments.SellerOrder:input_type -> kith.v1.SellerOrderRequest
+	33, // 47: kith.v1.Payments.Answer:input_type -> kith.v1.AnswerOrderRequest
+	35, // 48: kith.v1.Payments.Refresh:input_type -> kith.v1.RefreshOrderRequest
+	37, // 49: kith.v1.Payments.HasOrder:input_type -> kith.v1.HasOrderRequest
+	39, // 50: kith.v1.Payments.Job:input_type -> kith.v1.PaymentJobRequest
+	41, // 51: kith.v1.Payments.Report:input_type -> kith.v1.ReportPaymentRequest
+	43, // 52: kith.v1.Payments.ReportDeletion:input_type -> kith.v1.ReportCustomerDeletionRequest
+	45, // 53: kith.v1.Payments.CheckOrder:input_type -> kith.v1.CheckOrderRequest
+	47, // 54: kith.v1.Payments.CheckCustomer:input_type -> kith.v1.CheckCustomerRequest
+	49, // 55: kith.v1.Payments.Delivered:input_type -> kith.v1.OrderDeliveredRequest
+	51, // 56: kith.v1.Payments.PostReceipt:input_type -> kith.v1.PostReceiptRequest
+	53, // 57: kith.v1.Payments.NotifySeller:input_type -> kith.v1.NotifySellerRequest
+	55, // 58: kith.v1.Payments.LinkWallet:input_type -> kith.v1.LinkWalletRequest
+	57, // 59: kith.v1.Payments.ForgetUserData:input_type -> kith.v1.ForgetUserPaymentDataRequest
+	10, // 60: kith.v1.Payments.Form:output_type -> kith.v1.PaymentFormResponse
+	12, // 61: kith.v1.Payments.Begin:output_type -> kith.v1.BeginPaymentResponse
+	14, // 62: kith.v1.Payments.Checkout:output_type -> kith.v1.PaymentCheckoutResponse
+	16, // 63: kith.v1.Payments.GetOrder:output_type -> kith.v1.GetPaymentOrderResponse
+	18, // 64: kith.v1.Payments.Saved:output_type -> kith.v1.SavedPaymentDataResponse
+	20, // 65: kith.v1.Payments.Forget:output_type -> kith.v1.ForgetPaymentDataResponse
+	23, // 66: kith.v1.Payments.SetProvider:output_type -> kith.v1.PaymentProviderInfo
+	23, // 67: kith.v1.Payments.GetProvider:output_type -> kith.v1.PaymentProviderInfo
+	67, // 68: kith.v1.Payments.PrepareInvoice:output_type -> kith.v1.Invoice
+	67, // 69: kith.v1.Payments.ReadInvoice:output_type -> kith.v1.Invoice
+	24, // 70: kith.v1.Payments.Merchant:output_type -> kith.v1.MerchantAccount
+	29, // 71: kith.v1.Payments.PrepareCheckout:output_type -> kith.v1.PrepareCheckoutResponse
+	14, // 72: kith.v1.Payments.RecordCheckout:output_type -> kith.v1.PaymentCheckoutResponse
+	32, // 73: kith.v1.Payments.SellerOrder:output_type -> kith.v1.SellerOrderResponse
+	34, // 74: kith.v1.Payments.Answer:output_type -> kith.v1.AnswerOrderResponse
+	36, // 75: kith.v1.Payments.Refresh:output_type -> kith.v1.RefreshOrderResponse
+	38, // 76: kith.v1.Payments.HasOrder:output_type -> kith.v1.HasOrderResponse
+	40, // 77: kith.v1.Payments.Job:output_type -> kith.v1.PaymentJob
+	42, // 78: kith.v1.Payments.Report:output_type -> kith.v1.ReportPaymentResponse
+	44, // 79: kith.v1.Payments.ReportDeletion:output_type -> kith.v1.ReportCustomerDeletionResponse
+	46, // 80: kith.v1.Payments.CheckOrder:output_type -> kith.v1.CheckOrderResponse
+	48, // 81: kith.v1.Payments.CheckCustomer:output_type -> kith.v1.CheckCustomerResponse
+	50, // 82: kith.v1.Payments.Delivered:output_type -> kith.v1.OrderDeliveredResponse
+	52, // 83: kith.v1.Payments.PostReceipt:output_type -> kith.v1.PostReceiptResponse
+	54, // 84: kith.v1.Payments.NotifySeller:output_type -> kith.v1.NotifySellerResponse
+	56, // 85: kith.v1.Payments.LinkWallet:output_type -> kith.v1.LinkWalletResponse
+	58, // 86: kith.v1.Payments.ForgetUserData:output_type -> kith.v1.ForgetUserPaymentDataResponse
+	60, // [60:87] is the sub-list for method output_type
+	33, // [33:60] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_billing_payments_payments_proto_init() }
@@ -4184,7 +4328,7 @@ func file_actors_feature_billing_payments_payments_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_billing_payments_payments_proto_rawDesc), len(file_actors_feature_billing_payments_payments_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   59,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -565,6 +565,8 @@ func (x *SaveBillingAccountRequest) GetAccount() *BillingAccount {
 
 type SaveBillingAccountResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Incarnation   uint64                 `protobuf:"varint,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	RestoredAt    int64                  `protobuf:"varint,2,opt,name=restored_at,json=restoredAt,proto3" json:"restored_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -599,10 +601,25 @@ func (*SaveBillingAccountResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_billing_refunds_refunds_proto_rawDescGZIP(), []int{8}
 }
 
+func (x *SaveBillingAccountResponse) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *SaveBillingAccountResponse) GetRestoredAt() int64 {
+	if x != nil {
+		return x.RestoredAt
+	}
+	return 0
+}
+
 type DeleteBillingAccountRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ledger        uint64                 `protobuf:"varint,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	Tenant        uint32                 `protobuf:"varint,2,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Bot           uint64                 `protobuf:"varint,3,opt,name=bot,proto3" json:"bot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -651,6 +668,13 @@ func (x *DeleteBillingAccountRequest) GetTenant() uint32 {
 	return 0
 }
 
+func (x *DeleteBillingAccountRequest) GetBot() uint64 {
+	if x != nil {
+		return x.Bot
+	}
+	return 0
+}
+
 type DeleteBillingAccountResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -690,7 +714,8 @@ func (*DeleteBillingAccountResponse) Descriptor() ([]byte, []int) {
 type ListBillingAccountsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ledger        uint64                 `protobuf:"varint,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	From          uint32                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // The lowest tenant number.
+	From          uint32                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`                      // The lowest tenant number.
+	FromBot       uint64                 `protobuf:"varint,3,opt,name=from_bot,json=fromBot,proto3" json:"from_bot,omitempty"` // The lowest bot number in that tenant.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -735,6 +760,13 @@ func (x *ListBillingAccountsRequest) GetLedger() uint64 {
 func (x *ListBillingAccountsRequest) GetFrom() uint32 {
 	if x != nil {
 		return x.From
+	}
+	return 0
+}
+
+func (x *ListBillingAccountsRequest) GetFromBot() uint64 {
+	if x != nil {
+		return x.FromBot
 	}
 	return 0
 }
@@ -941,8 +973,8 @@ func (x *Refund) GetUnrecorded() bool {
 	return false
 }
 
-// A BillingAccount is the provider account with which a tenant sells premium, ads or plans. It is kept after the
-// key or the tenant is removed, until the provider has nothing left to cancel or refund.
+// A BillingAccount is the provider account with which a tenant sells premium, ads or plans, or a bot sells its goods.
+// It is kept after the key or the seller is removed, until the provider has nothing left to cancel or refund.
 type BillingAccount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
@@ -951,6 +983,9 @@ type BillingAccount struct {
 	SellsAds      bool                   `protobuf:"varint,4,opt,name=sells_ads,json=sellsAds,proto3" json:"sells_ads,omitempty"`             // Whether the tenant has ever sold ads.
 	ReconciledAt  int64                  `protobuf:"varint,5,opt,name=reconciled_at,json=reconciledAt,proto3" json:"reconciled_at,omitempty"` // When the last complete reconciliation started, in Unix milliseconds.
 	ServedAt      int64                  `protobuf:"varint,6,opt,name=served_at,json=servedAt,proto3" json:"served_at,omitempty"`             // When the tenant was last known to be served with this key, in Unix milliseconds.
+	Bot           uint64                 `protobuf:"varint,7,opt,name=bot,proto3" json:"bot,omitempty"`                                       // The bot's number, or 0 for the tenant's own account.
+	Incarnation   uint64                 `protobuf:"varint,8,opt,name=incarnation,proto3" json:"incarnation,omitempty"`                       // Of the store that last saved the row.
+	RestoredAt    int64                  `protobuf:"varint,9,opt,name=restored_at,json=restoredAt,proto3" json:"restored_at,omitempty"`       // When that store was created or restored, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1027,6 +1062,27 @@ func (x *BillingAccount) GetServedAt() int64 {
 	return 0
 }
 
+func (x *BillingAccount) GetBot() uint64 {
+	if x != nil {
+		return x.Bot
+	}
+	return 0
+}
+
+func (x *BillingAccount) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *BillingAccount) GetRestoredAt() int64 {
+	if x != nil {
+		return x.RestoredAt
+	}
+	return 0
+}
+
 var File_actors_feature_billing_refunds_refunds_proto protoreflect.FileDescriptor
 
 const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
@@ -1063,15 +1119,20 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"\arefunds\x18\x01 \x03(\v2\x0f.kith.v1.RefundR\arefunds\"f\n" +
 	"\x19SaveBillingAccountRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\x04R\x06ledger\x121\n" +
-	"\aaccount\x18\x02 \x01(\v2\x17.kith.v1.BillingAccountR\aaccount\"\x1c\n" +
-	"\x1aSaveBillingAccountResponse\"M\n" +
+	"\aaccount\x18\x02 \x01(\v2\x17.kith.v1.BillingAccountR\aaccount\"_\n" +
+	"\x1aSaveBillingAccountResponse\x12 \n" +
+	"\vincarnation\x18\x01 \x01(\x04R\vincarnation\x12\x1f\n" +
+	"\vrestored_at\x18\x02 \x01(\x03R\n" +
+	"restoredAt\"_\n" +
 	"\x1bDeleteBillingAccountRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\x04R\x06ledger\x12\x16\n" +
-	"\x06tenant\x18\x02 \x01(\rR\x06tenant\"\x1e\n" +
-	"\x1cDeleteBillingAccountResponse\"H\n" +
+	"\x06tenant\x18\x02 \x01(\rR\x06tenant\x12\x10\n" +
+	"\x03bot\x18\x03 \x01(\x04R\x03bot\"\x1e\n" +
+	"\x1cDeleteBillingAccountResponse\"c\n" +
 	"\x1aListBillingAccountsRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\x04R\x06ledger\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\rR\x04from\"R\n" +
+	"\x04from\x18\x02 \x01(\rR\x04from\x12\x19\n" +
+	"\bfrom_bot\x18\x03 \x01(\x04R\afromBot\"R\n" +
 	"\x1bListBillingAccountsResponse\x123\n" +
 	"\baccounts\x18\x01 \x03(\v2\x17.kith.v1.BillingAccountR\baccounts\"\xcf\x04\n" +
 	"\x06Refund\x12\x0e\n" +
@@ -1100,7 +1161,7 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"\x13PRODUCT_UNSPECIFIED\x10\x00\x12\x06\n" +
 	"\x02AD\x10\x01\x12\x10\n" +
 	"\fSUBSCRIPTION\x10\x02\x12\f\n" +
-	"\bPURCHASE\x10\x03:E\x9a\xb5\x18A\b\xca\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x01\bR\x02idX\x01\"\x99\x02\n" +
+	"\bPURCHASE\x10\x03:E\x9a\xb5\x18A\b\xca\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x01\bR\x02idX\x01\"\xf4\x02\n" +
 	"\x0eBillingAccount\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12&\n" +
 	"\x03key\x18\x02 \x01(\v2\x14.kith.v1.ProviderKeyR\x03key\x12\x1d\n" +
@@ -1108,7 +1169,11 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"sealed_key\x18\x03 \x01(\fR\tsealedKey\x12\x1b\n" +
 	"\tsells_ads\x18\x04 \x01(\bR\bsellsAds\x12#\n" +
 	"\rreconciled_at\x18\x05 \x01(\x03R\freconciledAt\x12\x1b\n" +
-	"\tserved_at\x18\x06 \x01(\x03R\bservedAt:I\x9a\xb5\x18E\b\xcb\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x01\aR\x06tenantX\x012\xee\x04\n" +
+	"\tserved_at\x18\x06 \x01(\x03R\bservedAt\x12\x10\n" +
+	"\x03bot\x18\a \x01(\x04R\x03bot\x12 \n" +
+	"\vincarnation\x18\b \x01(\x04R\vincarnation\x12\x1f\n" +
+	"\vrestored_at\x18\t \x01(\x03R\n" +
+	"restoredAt:O\x9a\xb5\x18K\b\xcb\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x02\a\x06R\x06tenantR\x03botX\x012\xee\x04\n" +
 	"\aRefunds\x12X\n" +
 	"\x05Queue\x12\x1b.kith.v1.QueueRefundRequest\x1a\x1c.kith.v1.QueueRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12[\n" +
 	"\x06Record\x12\x1c.kith.v1.RecordRefundRequest\x1a\x1d.kith.v1.RecordRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12X\n" +

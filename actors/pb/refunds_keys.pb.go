@@ -25,6 +25,7 @@ func (RefundKey) TakeFrom(b Key) (k RefundKey, rest Key) {
 // BillingAccountKey is the key of a row of BillingAccount.
 type BillingAccountKey struct {
 	Tenant uint32
+	Bot    uint64
 }
 
 // Row identifies the row type of this key. It always returns nil.
@@ -32,11 +33,17 @@ func (BillingAccountKey) Row() *BillingAccount { return nil }
 
 // AppendTo appends the encoded key to b.
 func (k BillingAccountKey) AppendTo(b Key) Key {
-	return b.U32(k.Tenant)
+	return b.U32(k.Tenant).U64(k.Bot)
 }
 
 // TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (BillingAccountKey) TakeFrom(b Key) (k BillingAccountKey, rest Key) {
 	k.Tenant, b = b.TakeU32()
+	k.Bot, b = b.TakeU64()
 	return k, b
+}
+
+// BillingAccountByTenant returns the prefix of all keys that start with the given values.
+func BillingAccountByTenant(tenant uint32) Prefix[BillingAccountKey] {
+	return Prefix[BillingAccountKey](Key(nil).U32(tenant))
 }

@@ -28,6 +28,8 @@ type Provider interface {
 
 	// Subscription returns the current state of a subscription.
 	Subscription(ctx context.Context, id string) (*Subscription, error)
+	// CheckoutOf returns the checkout that created a subscription, or nil.
+	CheckoutOf(ctx context.Context, subscriptionID string) (*Checkout, error)
 	// SetRenewal sets whether a subscription renews at the end of its period.
 	SetRenewal(ctx context.Context, subscriptionID string, renews bool) (*Subscription, error)
 
@@ -103,6 +105,8 @@ type CheckoutRequest struct {
 	Reference string
 	// Owner identifies the server and the tenant among all users of the account. Optional.
 	Owner string
+	// Store tells apart the servers with the same Owner, which a restore creates. Optional.
+	Store string
 
 	Title    string
 	Currency string // ISO 4217, in uppercase
@@ -137,6 +141,8 @@ type Checkout struct {
 	Status    Status
 	Reference string
 	Owner     string
+	Store     string
+	Created   time.Time // in whole seconds
 	Currency  string
 	Amount    int64
 	Spent     int64 // from MarkPayment

@@ -52,6 +52,9 @@ func (p stripeProvider) CreateCheckout(ctx context.Context, req CheckoutRequest)
 	if req.Owner != "" {
 		metadata[ownerKey] = req.Owner
 	}
+	if req.Store != "" {
+		metadata[storeKey] = req.Store
+	}
 	if p.account.WebhookSecret == FakeWebhookSecret {
 		metadata["webhook_url"] = req.WebhookURL
 	}
@@ -205,6 +208,8 @@ func (p stripeProvider) VerifyEvent(body []byte, signature string) (Event, error
 
 func checkoutOf(s *stripe.CheckoutSession) *Checkout {
 	c := &Checkout{ID: s.ID, URL: s.URL, Status: Open, Reference: s.Metadata[referenceKey], Owner: s.Metadata[ownerKey]}
+	c.Store = s.Metadata[storeKey]
+	c.Created = time.Unix(s.Created, 0)
 	c.Currency, c.Amount = fromStripeAmount(s.Currency, s.AmountTotal)
 	if s.Customer != nil {
 		c.Customer = s.Customer.ID

@@ -16,6 +16,8 @@ import (
 const (
 	// ownerKey is the metadata key of CheckoutRequest.Owner.
 	ownerKey = "kith_owner"
+	// storeKey is the metadata key of CheckoutRequest.Store.
+	storeKey = "kith_store"
 	// spentKey is the metadata key of Checkout.Spent.
 	spentKey = "kith_spent"
 )
@@ -29,6 +31,16 @@ func (p stripeProvider) Checkouts(ctx context.Context, since time.Time) iter.Seq
 	}
 	fetch := func() *stripe.V1List[*stripe.CheckoutSession] { return p.client.V1CheckoutSessions.List(ctx, params) }
 	return convert(items("list checkouts", &params.ListParams, func(s *stripe.CheckoutSession) string { return s.ID }, fetch), checkoutOf)
+}
+
+// CheckoutOf implements Provider.
+func (p stripeProvider) CheckoutOf(ctx context.Context, subscriptionID string) (*Checkout, error) {
+	params := &stripe.CheckoutSessionListParams{Subscription: &subscriptionID}
+	session, err := firstItem("find checkout", p.client.V1CheckoutSessions.List(ctx, params))
+	if session == nil {
+		return nil, err
+	}
+	return checkoutOf(session), nil
 }
 
 // Subscriptions implements Provider.

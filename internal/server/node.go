@@ -56,6 +56,7 @@ import (
 	"kith.example/internal/service/exports"
 	"kith.example/internal/service/files"
 	"kith.example/internal/service/metering"
+	"kith.example/internal/service/payments"
 	"kith.example/internal/service/premium"
 	"kith.example/internal/service/push"
 	"kith.example/internal/service/reconciler"
@@ -117,6 +118,7 @@ type Node struct {
 	tenantAdmin   *tenantadmin.Admin
 	premium       *premium.Service
 	reconciler    *reconciler.Reconciler
+	payments      *payments.Service
 	outbound      *outbound.Pool
 	storedTenants []string // tenants that were configured or had data at startup
 

@@ -19,6 +19,7 @@ func (n *Node) paymentService() service {
 				Registry: n.registry, Node: n.Host, Pool: n.outbound, Log: n.Log, Reconciler: n.reconciler,
 				PublicURL: n.baseURL, FakeURL: n.Config.Payments.FakeURL, Rehearsal: n.Config.Rehearsal,
 			})
+			n.payments = s
 			return nil
 		},
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{feature.ConsumerName: s} },

@@ -25,7 +25,7 @@ func (n *Node) reconcilerService() service {
 				Leads:     func() bool { return n.Host.Leading() != nil && n.Host.Owns(refunds.Ledger()) },
 				IsDeleted: func(t entity.Tenant) bool { return n.Host.Deletions().Has(t) },
 				Account:   n.premiumAccount,
-				Sweep:     func(ctx context.Context, s *reconciler.Sweep) error { return n.premium.Sweep(ctx, s) },
+				Sweep:     n.sweep,
 				FakeURL:   n.Config.Payments.FakeURL,
 				Rehearsal: n.Config.Rehearsal,
 			}}
@@ -35,6 +35,13 @@ func (n *Node) reconcilerService() service {
 		Stop:   infallible(cancel),
 		StopAt: stopRequests,
 	}
+}
+
+func (n *Node) sweep(ctx context.Context, s *reconciler.Sweep) error {
+	if s.Bot != 0 {
+		return n.payments.Sweep(ctx, s)
+	}
+	return n.premium.Sweep(ctx, s)
 }
 
 func (n *Node) premiumAccount(t *tenancy.Tenant) payment.Account {

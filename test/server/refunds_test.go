@@ -3,12 +3,14 @@ package server_test
 import (
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"kith.example/actors/host"
 	"kith.example/actors/pb"
 	"kith.example/internal/cli"
 	"kith.example/internal/demo/fakepayment"
@@ -322,4 +324,103 @@ func TestRefunds_RestoreKeepsADeliveredPurchase(t *testing.T) {
 	sh.use(startServerLater(t, sh.s.restoreWithKeys(t, backup), 25*time.Hour, sh.setting))
 	servertest.Eventually(t, "the bot is told again", func() bool { return strings.Contains(sh.bot.call("getUpdates", `{}`).Text, "successful_payment") })
 	sh.awaitTotals(fakepayment.Totals{Charges: 1, Charged: 2000, Customers: 1})
+}
+
+func TestRefunds_RestoredCopyLeavesLaterSalesAlone(t *testing.T) {
+	t.Parallel()
+	settings := []string{sellsAds, premiumOn, premiumPrice}
+	se := startSeller(t, settings...)
+	se.user("ann").call("Dialogs.Sync", `{}`)
+	backup, _ := se.s.backUp(t, "before")
+	original := se.s
+	original.Close(t)
+	copyDir := original.restoreWithKeys(t, backup)
+	se.ahead.Add(int64(time.Minute)) // The provider's times are whole seconds.
+	se.start(copyDir, settings...)
+	se.subscribe("bob")
+	se.s.Close(t)
+
+	se.start(original.Dir, settings...)
+	se.awaitMoney(fakepayment.Totals{Charged: 3000, Subscriptions: 1})
+	se.subscribe("ann")
+	se.runAd()
+	se.submitAd()
+	se.s.Close(t)
+
+	se.start(copyDir, settings...)
+	se.awaitMoney(fakepayment.Totals{Charged: 7000, Holds: 1, Subscriptions: 2})
+}
+
+// buyDelivered makes a purchase that the bot confirms, and waits until the provider has its mark.
+func (sh *shop) buyDelivered() {
+	sh.t.Helper()
+	order := sh.authorize()
+	sh.approve(order)
+	sh.nextUpdate("successful_payment", order)
+	marked := make(chan struct{}, 1)
+	sh.provider.Intercept(func(r *http.Request) fakepayment.Fault {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/refunds") { // The last request of the mark.
+			select {
+			case marked <- struct{}{}:
+			default:
+			}
+		}
+		return fakepayment.NoFault
+	})
+	sh.wantNoUpdate()
+	servertest.Eventually(sh.t, "the payment is marked", func() bool { return len(marked) > 0 })
+}
+
+func TestRefunds_RestoreForgetsBotOrders(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	sh.buyDelivered()
+	backup, _ := sh.s.backUp(t, "before")
+	sh.buyDelivered()
+	undelivered := sh.authorize()
+	sh.approve(undelivered)
+	sh.awaitOrder(undelivered, `"PAID"`)
+	sh.s.Close(t)
+	sh.use(startServerLater(t, sh.s.restoreWithKeys(t, backup), time.Minute, sh.setting))
+	sh.awaitReconciled(time.Now())
+	sh.awaitTotals(fakepayment.Totals{Charges: 3, Charged: 6000, Refunded: 2000, Customers: 1})
+}
+
+func TestRefunds_RemovedTenantsBotOrders(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	sh.buyDelivered()
+	undelivered := sh.authorize()
+	sh.approve(undelivered)
+	sh.awaitOrder(undelivered, `"PAID"`)
+	sh.s.Close(t)
+	cfg := servertest.Config(t, sh.s.Dir, sh.setting, "tenants.other.profile=dev")
+	delete(cfg.Tenants, "demo")
+	cfg.Clock = laterClock{host.SystemClock(), 8 * oneDay}
+	_, err := startWithConfig(t, cfg)
+	must(t, err)
+	sh.awaitTotals(fakepayment.Totals{Charges: 2, Charged: 4000, Refunded: 2000, Customers: 1})
+}
+
+// awaitReconciled waits for a complete sweep of the bot's account that started after since.
+func (sh *shop) awaitReconciled(since time.Time) {
+	sh.t.Helper()
+	se := &seller{t: sh.t, provider: sh.provider, s: sh.s}
+	servertest.Eventually(sh.t, "the reconciliation", func() bool {
+		return slices.ContainsFunc(se.accounts(), func(a *pb.BillingAccount) bool { return a.Bot != 0 && a.ReconciledAt > since.UnixMilli() })
+	})
+}
+
+func TestRefunds_DeliveredOrderIsKeptWhenItsBuyerIsErased(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	sh.buyDelivered()
+	sh.s.erase(t, "ann")
+	sh.s.AwaitSettled()
+	sh.s.Close(t)
+	sh.use(startServerLater(t, sh.s.Dir, time.Minute, sh.setting))
+	sh.awaitReconciled(time.Now())
+	if got := sh.provider.Totals().Refunded; got != 0 {
+		t.Errorf("refunded %d, want 0", got)
+	}
 }

@@ -55,7 +55,7 @@ func (s *Server) listSessions(r *http.Request) reply {
 	}
 	var all []object
 	for _, c := range s.sessionsOf(r) {
-		if id := r.Form.Get("payment_intent"); id == "" || id == "pi_"+c.id {
+		if id := cmp.Or(r.Form.Get("payment_intent"), r.Form.Get("subscription")); id == "" || id == "pi_"+c.id || id == "sub_"+c.id {
 			all = append(all, c.expandedJSON(expand))
 		}
 	}

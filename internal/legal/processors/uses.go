@@ -86,7 +86,7 @@ var (
 	BotPayments = declare("Payments to bots", "Charges your card for the seller when you pay a bot’s invoice.",
 		key{"Title", purchase}, key{"Currency", purchase}, key{"Amount", purchase}, key{"Interval", purchase}, key{"Reference", purchase},
 		key{"IdempotencyKey", purchase}, key{"Customer", cardDetails}, key{"Email", cardDetails}, key{"address", ipAddress},
-		key{"Owner", impersonal}, key{"ReturnURL", impersonal}, key{"WebhookURL", impersonal})
+		key{"Owner", impersonal}, key{"Store", impersonal}, key{"ReturnURL", impersonal}, key{"WebhookURL", impersonal})
 
 	Scanner = declare("File scanning", "Scans each file before others can download it.",
 		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts},

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith.example/actors/cluster/transport"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/gateway/httpapi"
@@ -47,10 +48,17 @@ func (s *Service) Answer(from *httpapi.RequestInfo, m proto.Message) (proto.Mess
 func (s *Service) createPage(ctx context.Context, tenant entity.Tenant, id string, order *pb.PrepareCheckoutResponse) (*payment.Checkout, error) {
 	provider := s.provider(tenant, order.Account)
 	base := s.PublicURL(tenant)
+	var marks payment.CheckoutRequest
+	key := &pb.ProviderKey{Key: order.Account.Key, Fake: order.Account.Fake}
+	if err := s.Reconciler.RememberBot(ctx, tenant, order.Bot, key, &marks); err != nil && !errors.Is(err, transport.ErrClusterNotUpgraded) {
+		return nil, err
+	}
 	create := func(customer string) (*payment.Checkout, error) {
 		req := payment.CheckoutRequest{
 			Reference: id, Title: order.Title, Currency: order.Currency, Amount: order.Amount, Email: order.Email,
 			Customer: customer, ReturnURL: base + returnPath, WebhookURL: base + order.WebhookPath,
+			Owner: marks.Owner,
+			Store: marks.Store,
 		}
 		// The provider rejects a key that is reused with other parameters, such as another shipping price.
 		req.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, req)))

@@ -56,7 +56,7 @@ func (s *Service) runJob(e entity.JournalEntry) error {
 
 // perform returns the command that reports a job's result to the wallet, or nil if there is no result yet.
 func (s *Service) perform(ctx context.Context, wallet entity.Ref, job *pb.PaymentJob) (result proto.Message, err error) {
-	if job.Action == pb.PaymentJob_REFUND {
+	if job.Action == pb.PaymentJob_REFUND || job.Action == pb.PaymentJob_MARK_DELIVERED {
 		return s.refund(ctx, wallet, job)
 	}
 	for _, account := range job.Accounts {
@@ -67,20 +67,28 @@ func (s *Service) perform(ctx context.Context, wallet entity.Ref, job *pb.Paymen
 	return result, err
 }
 
+// refund also marks a delivered order, as a refund of nothing: the ledger retries it even if the tenant is deleted.
 func (s *Service) refund(ctx context.Context, wallet entity.Ref, job *pb.PaymentJob) (proto.Message, error) {
 	refund := &pb.Refund{Id: job.ObjectId, Product: pb.Refund_PURCHASE, Tenant: uint32(wallet.Tenant), Unrecorded: job.Unrecorded}
-	if job.UserId != "" && !job.Unrecorded {
+	isDelivered := job.Action == pb.PaymentJob_MARK_DELIVERED
+	if isDelivered {
+		refund.Spent = job.Amount
+		refund.Unrecorded = true
+	}
+	if job.UserId != "" && !refund.Unrecorded {
 		refund.Payer = entity.User(wallet.Tenant, job.UserId).ID
 	}
 	for _, account := range job.Accounts {
 		refund.Keys = append(refund.Keys, &pb.ProviderKey{Key: account.Key, Fake: account.Fake})
 	}
 	refund, err := s.Reconciler.Return(ctx, refund)
-	if err != nil || refund.DoneAt == 0 {
+	if err != nil || refund.DoneAt == 0 && !isDelivered {
 		return nil, err
 	}
 	report := &pb.ReportPaymentRequest{Wallet: wallet.ID, OrderId: job.Subject.OrderId, Status: pb.ReportPaymentRequest_REFUNDED}
-	if refund.Charged == 0 {
+	if isDelivered {
+		report.Status = pb.ReportPaymentRequest_MARKED_DELIVERED
+	} else if refund.Charged == 0 {
 		report.Status = pb.ReportPaymentRequest_CANCELED
 	}
 	return report, nil

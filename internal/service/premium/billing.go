@@ -118,10 +118,12 @@ func (op *operation) createCheckout(o offer, previousCustomer, origin string) (*
 
 // sell creates a checkout that the reconciler can find.
 func (op *operation) sell(req payment.CheckoutRequest) (*payment.Checkout, error) {
-	if err := op.Reconciler.Remember(op.ctx, op.tenant); err != nil {
+	if err := op.Reconciler.Remember(op.ctx, op.tenant, &req); err != nil {
 		return nil, err
 	}
-	req.Owner = op.owner()
+	if req.IdempotencyKey != "" {
+		req.IdempotencyKey += req.Store // The provider rejects a key that is reused with other parameters.
+	}
 	return op.provider.CreateCheckout(op.ctx, req)
 }
 

@@ -63,6 +63,11 @@ func (op *operation) sweepSubscription(sweep *reconciler.Sweep, s *payment.Subsc
 		sweep.Live = true
 		return op.keepSubscription(payer, s, stored.Suspended)
 	}
+	if !known {
+		if checkout, err := op.provider.CheckoutOf(op.ctx, s.ID); err != nil || sweep.IsFromOtherCopy(checkout) {
+			return err
+		}
+	}
 	refund := op.newRefund(pb.Refund_SUBSCRIPTION, s.ID, payer)
 	refund.UnusedFrom = sweep.UnusedFrom.UnixMilli()
 	if !known && stored.GetBilling().GetState() == 0 && stored.GetBilling().GetPaidUntil() >= s.PeriodEnd.UnixMilli() {
@@ -131,7 +136,7 @@ func (op *operation) sweepAd(sweep *reconciler.Sweep, c *payment.Checkout) error
 	case order != nil:
 		sweep.Live = true
 		return op.sweepOrder(payer, order, c)
-	case c.Owner == "" || isSettled:
+	case c.Owner == "" || isSettled || sweep.IsFromOtherCopy(c):
 		return nil
 	}
 	// The list may predate the order's deletion.

@@ -2,7 +2,9 @@ package reconciler
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
+	"strconv"
 	"time"
 
 	"kith.example/actors/conversation"
@@ -32,6 +34,7 @@ const (
 type Sweep struct {
 	Number  entity.Tenant
 	Tenant  *tenancy.Tenant // nil if the tenant is gone for its users, so that none of its sales is live
+	Bot     uint64          // the number of the bot that sells, or 0 for the tenant's own account
 	Account payment.Account
 	// SellsAds is whether the tenant has ever sold ads.
 	SellsAds bool
@@ -39,8 +42,23 @@ type Sweep struct {
 	Previous time.Time
 	// UnusedFrom is the last time at which the account's subscriptions are known to have been provided.
 	UnusedFrom time.Time
-	// Live is set by Deps.Sweep if the account has an ad or a subscription that continues.
+	// Live is set by Deps.Sweep if the account has an ad or a subscription that continues, or its bot still sells.
 	Live bool
+
+	store      string // this server's payment.CheckoutRequest.Store
+	restoredAt time.Time
+}
+
+// IsFromOtherCopy reports whether c, which may be nil, was created by another copy of the store since this one was
+// created or restored. That copy is running, and has the sale that this store lacks.
+func (s *Sweep) IsFromOtherCopy(c *payment.Checkout) bool {
+	return c != nil && c.Store != "" && c.Store != s.store && c.Created.After(s.restoredAt)
+}
+
+// A seller is a tenant, or one of its bots.
+type seller struct {
+	tenant uint32
+	bot    uint64
 }
 
 // A tenantState is what decides whether a tenant's sales are live. A change makes its account due.
@@ -49,27 +67,45 @@ type tenantState struct {
 	key                           string
 }
 
-// Remember stores the account with which a tenant sells. Call it before a checkout is created.
-func (r *Reconciler) Remember(ctx context.Context, t *tenancy.Tenant) error {
+// Remember stores the account with which a tenant sells, and adds the marks by which a sweep recognizes the sale.
+func (r *Reconciler) Remember(ctx context.Context, t *tenancy.Tenant, sale *payment.CheckoutRequest) error {
 	account := r.Account(t)
 	if account.Key == "" {
+		sale.Owner = r.Owner(t.Number)
 		return nil
 	}
 	row := &pb.BillingAccount{Tenant: uint32(t.Number), Key: KeyOf(account), SellsAds: conversation.SponsoredSelfService.Of(t.Policy)}
 	if !t.Suspended {
 		row.ServedAt = r.Now().UnixMilli()
 	}
-	return r.save(ctx, row)
+	return r.remember(ctx, row, sale)
 }
 
-func (r *Reconciler) save(ctx context.Context, row *pb.BillingAccount) error {
-	_, err := call[*pb.SaveBillingAccountResponse](ctx, r, &pb.SaveBillingAccountRequest{Ledger: refunds.Ledger().ID, Account: row})
+// RememberBot is like Remember, for a sale by a bot.
+func (r *Reconciler) RememberBot(ctx context.Context, tenant entity.Tenant, bot uint64, key *pb.ProviderKey, sale *payment.CheckoutRequest) error {
+	return r.remember(ctx, &pb.BillingAccount{Tenant: uint32(tenant), Bot: bot, Key: key, ServedAt: r.Now().UnixMilli()}, sale)
+}
+
+func (r *Reconciler) remember(ctx context.Context, row *pb.BillingAccount, sale *payment.CheckoutRequest) error {
+	saved, err := r.save(ctx, row)
+	if err == nil {
+		sale.Owner = r.Owner(entity.Tenant(row.Tenant))
+		sale.Store = r.storeMark(saved)
+	}
 	return err
+}
+
+func (r *Reconciler) save(ctx context.Context, row *pb.BillingAccount) (*pb.SaveBillingAccountResponse, error) {
+	return call[*pb.SaveBillingAccountResponse](ctx, r, &pb.SaveBillingAccountRequest{Ledger: refunds.Ledger().ID, Account: row})
+}
+
+func (r *Reconciler) storeMark(saved *pb.SaveBillingAccountResponse) string {
+	return hex.EncodeToString(r.Registry.KeyedHash(0, "payment store", strconv.FormatUint(saved.Incarnation, 10))[:ownerBytes])
 }
 
 func (r *Reconciler) rememberAll(ctx context.Context) error {
 	for _, t := range r.Tenants.All() {
-		if err := r.Remember(ctx, t); err != nil {
+		if err := r.Remember(ctx, t, &payment.CheckoutRequest{}); err != nil {
 			return err
 		}
 	}
@@ -86,7 +122,7 @@ func (r *Reconciler) LastAccount(ctx context.Context, tenant entity.Tenant) (pay
 		return r.Account(t), nil
 	}
 	page, err := call[*pb.ListBillingAccountsResponse](ctx, r, &pb.ListBillingAccountsRequest{Ledger: refunds.Ledger().ID, From: uint32(tenant)})
-	if err != nil || len(page.Accounts) == 0 || page.Accounts[0].Tenant != uint32(tenant) {
+	if err != nil || len(page.Accounts) == 0 || page.Accounts[0].Tenant != uint32(tenant) || page.Accounts[0].Bot != 0 {
 		return payment.Account{}, err
 	}
 	return r.accountOf(page.Accounts[0].Key), nil
@@ -94,7 +130,7 @@ func (r *Reconciler) LastAccount(ctx context.Context, tenant entity.Tenant) (pay
 
 // reconcileAccounts sweeps each account whose tenant's state differs from swept, which it updates. If retry is true, it
 // also sweeps those whose last complete sweep is a day old.
-func (r *Reconciler) reconcileAccounts(ctx context.Context, swept map[entity.Tenant]tenantState, retry bool) error {
+func (r *Reconciler) reconcileAccounts(ctx context.Context, swept map[seller]tenantState, retry bool) error {
 	req := &pb.ListBillingAccountsRequest{Ledger: refunds.Ledger().ID}
 	for {
 		page, err := call[*pb.ListBillingAccountsResponse](ctx, r, req)
@@ -104,20 +140,22 @@ func (r *Reconciler) reconcileAccounts(ctx context.Context, swept map[entity.Ten
 		for _, row := range page.Accounts {
 			tenant := entity.Tenant(row.Tenant)
 			state := r.stateOf(tenant)
-			old, known := swept[tenant]
+			who := seller{row.Tenant, row.Bot}
+			old, known := swept[who]
 			if known && old == state && (!retry || r.Now().Sub(time.UnixMilli(row.ReconciledAt)).Abs() < day) {
 				continue
 			}
-			swept[tenant] = state
+			swept[who] = state
 			if err := r.reconcile(ctx, row, state); err != nil {
-				delete(swept, tenant)
-				r.warn(ctx, "could not reconcile with the payment provider; retrying within an hour", err, "tenant", tenant)
+				delete(swept, who)
+				r.warn(ctx, "could not reconcile with the payment provider; retrying within an hour", err, "tenant", tenant, "bot", row.Bot)
 			}
 		}
 		if len(page.Accounts) < refunds.PageSize {
 			return nil
 		}
-		req = &pb.ListBillingAccountsRequest{Ledger: req.Ledger, From: page.Accounts[len(page.Accounts)-1].Tenant + 1}
+		last := page.Accounts[len(page.Accounts)-1]
+		req = &pb.ListBillingAccountsRequest{Ledger: req.Ledger, From: last.Tenant, FromBot: last.Bot + 1}
 	}
 }
 
@@ -136,19 +174,27 @@ func (r *Reconciler) reconcile(ctx context.Context, row *pb.BillingAccount, stat
 	s := &Sweep{
 		Number:     entity.Tenant(row.Tenant),
 		Tenant:     r.Tenants.Get(entity.Tenant(row.Tenant)),
+		Bot:        row.Bot,
 		SellsAds:   row.SellsAds,
 		Previous:   time.UnixMilli(row.ReconciledAt),
 		UnusedFrom: time.UnixMilli(min(row.ReconciledAt, row.ServedAt)),
 	}
 	switch {
 	case state.served, state.deleted:
-	case s.Tenant == nil && unused < missingGrace, s.Tenant != nil && unused < suspensionGrace:
+	case unused < missingGrace, (s.Tenant != nil || row.Bot != 0) && unused < suspensionGrace: // A bot's ServedAt can lag by a day.
 		return nil
 	default:
 		s.Tenant = nil
 	}
-	var err error
-	if s.Account, err = r.LastAccount(ctx, s.Number); err != nil {
+	saved, err := r.save(ctx, &pb.BillingAccount{Tenant: row.Tenant, Bot: row.Bot})
+	if err != nil {
+		return err
+	}
+	s.store = r.storeMark(saved)
+	s.restoredAt = time.UnixMilli(saved.RestoredAt)
+	if row.Bot != 0 {
+		s.Account = r.accountOf(row.Key)
+	} else if s.Account, err = r.LastAccount(ctx, s.Number); err != nil {
 		return err
 	}
 	if s.Account.Key != "" {
@@ -156,14 +202,18 @@ func (r *Reconciler) reconcile(ctx context.Context, row *pb.BillingAccount, stat
 	}
 	isRetired := err == nil && !s.Live && unused >= retireAfter || errors.Is(err, payment.ErrRejected) && unused >= abandonAfter
 	switch {
-	case state.key == "" && isRetired:
-		_, err = call[*pb.DeleteBillingAccountResponse](ctx, r, &pb.DeleteBillingAccountRequest{Ledger: refunds.Ledger().ID, Tenant: row.Tenant})
+	case (state.key == "" || row.Bot != 0) && isRetired:
+		retire := &pb.DeleteBillingAccountRequest{Ledger: refunds.Ledger().ID, Tenant: row.Tenant, Bot: row.Bot}
+		_, err = call[*pb.DeleteBillingAccountResponse](ctx, r, retire)
 	case err == nil && s.Account.Key != "":
-		done := &pb.BillingAccount{Tenant: row.Tenant, Key: KeyOf(s.Account), ReconciledAt: started.UnixMilli()}
+		done := &pb.BillingAccount{Tenant: row.Tenant, Bot: row.Bot, ReconciledAt: started.UnixMilli()}
+		if row.Bot == 0 {
+			done.Key = KeyOf(s.Account)
+		}
 		if s.Live {
 			done.ServedAt = done.ReconciledAt
 		}
-		err = r.save(ctx, done)
+		_, err = r.save(ctx, done)
 	}
 	return err
 }

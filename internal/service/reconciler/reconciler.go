@@ -1,7 +1,7 @@
 // Package reconciler returns money for which nothing was delivered.
 //
 // Every refund is first stored in the ledger of package refunds, and is then attempted until the provider has
-// completed it. Once a day, the reconciler also compares each tenant's account at the provider with the store, which
+// completed it. Once a day, the reconciler also compares each seller's account at the provider with the store, which
 // finds what a deletion, a restore or a change of settings has left behind.
 package reconciler
 
@@ -47,7 +47,7 @@ type Deps struct {
 	IsDeleted func(entity.Tenant) bool
 	// Account returns the account in a tenant's settings. Its Key is empty if there is none.
 	Account func(*tenancy.Tenant) payment.Account
-	// Sweep queues a refund for everything in an account that has no live ad or subscriber.
+	// Sweep queues a refund for everything in an account that has no live ad, subscriber or order.
 	Sweep func(context.Context, *Sweep) error
 	// FakeURL is the address of the fake provider, or empty.
 	FakeURL string
@@ -59,7 +59,7 @@ type Deps struct {
 type Reconciler struct{ Deps }
 
 // Owner returns the mark of a tenant's objects at the provider. It derives from the store's secret, so it survives a
-// restore, and no other server or tenant has it.
+// restore, and no unrelated server or tenant has it.
 func (r *Reconciler) Owner(tenant entity.Tenant) string {
 	return hex.EncodeToString(r.Registry.KeyedHash(tenant, "payment owner")[:ownerBytes])
 }
@@ -74,7 +74,7 @@ func (r *Reconciler) Run(ctx context.Context) {
 	defer ticker.Stop()
 	var refundsAt, accountsAt time.Time
 	var version uint64
-	swept := map[entity.Tenant]tenantState{}
+	swept := map[seller]tenantState{}
 	for ctx.Err() == nil {
 		if now := r.Now(); r.Leads() {
 			hourly := now.Sub(accountsAt).Abs() >= accountInterval

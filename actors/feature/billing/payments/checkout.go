@@ -98,6 +98,7 @@ func prepareCheckout(v *entity.View, req *pb.PrepareCheckoutRequest) (*pb.Prepar
 	resp := &pb.PrepareCheckoutResponse{
 		Account: unsealAccount(v, o.Details.SealedAccount), Title: o.Details.Title, Currency: o.Details.Currency, Amount: total(o),
 		WebhookPath: webhookPath(v.Person(o.BotId).Ref()),
+		Bot:         v.Person(o.BotId).Number,
 	}
 	if o.Details.Save {
 		resp.CustomerId = customerFor(v, o)

@@ -23,6 +23,9 @@ func retryDelay(v entity.Viewer, since int64) time.Duration {
 
 // actionFor returns what o, which may be nil, needs from the provider.
 func actionFor(o *pb.StoredOrder) pb.PaymentJob_Action {
+	if o.GetDelivered() != nil {
+		return pb.PaymentJob_MARK_DELIVERED
+	}
 	switch o.GetOrder().GetState() {
 	case pb.Order_AWAITING_PAYMENT:
 		return pb.PaymentJob_FETCH
@@ -52,12 +55,14 @@ func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
 	j.Subject = event.Body.(*pb.PaymentJobDue)
 	var sealed []byte
 	if o := loadOrder(v, j.Subject.OrderId); actionFor(o) != pb.PaymentJob_NONE {
+		details := cmp.Or(o.Delivered, o.Details)
 		j.Action = actionFor(o)
-		j.ObjectId = o.Details.CheckoutId
+		j.ObjectId = details.CheckoutId
+		j.Amount = o.Delivered.GetAmount()
 		j.UserId = o.UserId
 		j.BotId = o.BotId
 		j.Unrecorded = j.Action == pb.PaymentJob_REFUND && !keepRecords.Of(v)
-		sealed = o.Details.SealedAccount
+		sealed = details.SealedAccount
 	} else if c, _ := customers.Get(v, pb.PaymentCustomerKey{Number: j.Subject.Customer}); c.GetStatus() == pb.PaymentCustomer_DELETING {
 		j.Action = pb.PaymentJob_DELETE_CUSTOMER
 		j.ObjectId = c.CustomerId
@@ -69,7 +74,7 @@ func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
 	original := unsealAccount(v, sealed)
 	j.Accounts = append(j.Accounts, original)
 	switch current := entity.AskOptional[*pb.MerchantAccount](v, &pb.MerchantRequest{Bot: v.Person(j.BotId).Number}); {
-	case current == nil && j.Action != pb.PaymentJob_DELETE_CUSTOMER && j.Action != pb.PaymentJob_REFUND:
+	case current == nil && (j.Action == pb.PaymentJob_FETCH || j.Action == pb.PaymentJob_CAPTURE):
 		j.Action = pb.PaymentJob_CANCEL // A deleted or suspended bot cannot fulfill the order.
 	case current != nil && current.Key != original.Key && isTest(current) == isTest(original):
 		j.Accounts = append(j.Accounts, current)
@@ -81,6 +86,12 @@ func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
 func report(tx *entity.Tx, req *pb.ReportPaymentRequest) (*pb.ReportPaymentResponse, error) {
 	o := loadOrder(tx, req.OrderId)
 	if actionFor(o) == pb.PaymentJob_NONE {
+		return &pb.ReportPaymentResponse{}, nil
+	}
+	if o.Delivered != nil {
+		if req.Status == pb.ReportPaymentRequest_MARKED_DELIVERED {
+			endDelivery(tx, o)
+		}
 		return &pb.ReportPaymentResponse{}, nil
 	}
 	matches := req.Reference == req.OrderId && req.Currency == o.Details.Currency && req.Amount == total(o)
@@ -105,4 +116,15 @@ func report(tx *entity.Tx, req *pb.ReportPaymentRequest) (*pb.ReportPaymentRespo
 		enter(tx, o, pb.Order_FAILED)
 	}
 	return &pb.ReportPaymentResponse{}, nil
+}
+
+// endDelivery deletes the rest of an order's details, or the whole order if its buyer has been erased.
+func endDelivery(tx *entity.Tx, o *pb.StoredOrder) {
+	if o.UserId == "" {
+		deleteOrder(tx, o.Order.OrderId)
+		return
+	}
+	o.Delivered = nil
+	putOrder(tx, o)
+	scheduleCheck(tx, o)
 }

@@ -164,7 +164,9 @@ func timeLeft(v entity.Viewer, o *pb.StoredOrder) time.Duration {
 	case pb.Order_REFUNDING:
 		timeout = refundTimeout
 	default:
-		if o.Details == nil && !keepRecords.Of(v) {
+		if o.Delivered != nil {
+			timeout = providerTimeout
+		} else if o.Details == nil && !keepRecords.Of(v) {
 			timeout = resultTTL
 		}
 	}

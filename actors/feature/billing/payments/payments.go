@@ -43,6 +43,7 @@ var Feature = entity.Feature{Name: "payments", Parts: []entity.Part{
 	entity.Command(checkOrder),
 
 	entity.Query(sellerOrder),
+	entity.Query(hasOrder),
 	entity.Command(answer),
 	entity.Command(postReceipt),
 	entity.Command(notifySeller),
@@ -74,3 +75,6 @@ var keepRecords = policy.NewBool("payment_records", true, policy.Setting[bool]{
 
 // Enabled reports whether a tenant's bots can accept payments.
 func Enabled(p policy.Provider) bool { return user.BotsEnabled.Of(p) && allowPayments.Of(p) }
+
+// KeepsRecords reports whether a tenant keeps the records of finished payments.
+func KeepsRecords(p *policy.Policy) bool { return keepRecords.Of(p) }

@@ -111,6 +111,12 @@ func beforeForgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) error {
 			continue
 		}
 		deleteOrder(tx, key.Order)
+		if o.Delivered != nil {
+			order := &pb.Order{OrderId: key.Order, State: pb.Order_PAID}
+			anonymous := &pb.StoredOrder{BotId: o.BotId, Order: order, ChangedAt: tx.Now().UnixMilli(), Delivered: o.Delivered}
+			putOrder(tx, anonymous)
+			scheduleCheck(tx, anonymous)
+		}
 		if o.Details.GetCheckoutId() != "" { // The report of a charge starts its refund.
 			details := &pb.StoredOrder_Details{CheckoutId: o.Details.CheckoutId, SealedAccount: o.Details.SealedAccount}
 			if o.Order.State != pb.Order_REFUNDING {

@@ -142,11 +142,18 @@ func onPaymentUpdateConfirmed(tx *entity.Tx, e *pb.BotPaymentUpdateConfirmed) er
 	return nil
 }
 
+// delivered starts the job that marks the payment at the provider. Without the mark, a sweep refunds it once the order is gone.
 func delivered(tx *entity.Tx, req *pb.OrderDeliveredRequest) (*pb.OrderDeliveredResponse, error) {
-	if o := loadOrder(tx, req.OrderId); o.GetOrder().GetState() == pb.Order_PAID {
+	if o := loadOrder(tx, req.OrderId); o.GetOrder().GetState() == pb.Order_PAID && o.Details != nil {
+		o.Delivered = &pb.StoredOrder_Details{CheckoutId: o.Details.CheckoutId, SealedAccount: o.Details.SealedAccount, Amount: total(o)}
+		tx.EmitAnonymous(&pb.PaymentJobDue{OrderId: req.OrderId})
 		clearDetails(o)
 		putOrder(tx, o)
 		scheduleCheck(tx, o)
 	}
 	return &pb.OrderDeliveredResponse{}, nil
+}
+
+func hasOrder(v *entity.View, req *pb.HasOrderRequest) (*pb.HasOrderResponse, error) {
+	return &pb.HasOrderResponse{Yes: loadOrder(v, req.OrderId) != nil}, nil
 }

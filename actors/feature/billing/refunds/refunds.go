@@ -1,9 +1,10 @@
 // Package refunds stores the ledger of internal/service/reconciler: the refunds that are in progress, and the
-// provider account of each tenant. The ledger belongs to no tenant, so money is returned even after its payer or
+// provider account of each seller. The ledger belongs to no tenant, so money is returned even after its payer or
 // their tenant has been deleted.
 package refunds
 
 import (
+	"cmp"
 	"math"
 	"strings"
 	"time"
@@ -125,29 +126,39 @@ func withKeys(v entity.Viewer, r *pb.Refund) *pb.Refund {
 }
 
 func saveAccount(tx *entity.Tx, req *pb.SaveBillingAccountRequest) (*pb.SaveBillingAccountResponse, error) {
-	if req.Account.GetKey().GetKey() == "" {
+	key := pb.BillingAccountKey{Tenant: req.Account.GetTenant(), Bot: req.Account.GetBot()}
+	a := accounts.Edit(tx, key)
+	isNew := a.SealedKey == nil
+	if req.Account.GetKey().GetKey() != "" {
+		a.SealedKey = seal(tx, req.Account.Key)
+	} else if isNew || req.Account == nil {
 		return nil, entity.ErrFieldRequired.With("account.key")
 	}
-	key := pb.BillingAccountKey{Tenant: req.Account.Tenant}
-	old := accounts.Edit(tx, key)
-	accounts.Put(tx, key, &pb.BillingAccount{
-		Tenant:       key.Tenant,
-		SealedKey:    seal(tx, req.Account.Key),
-		SellsAds:     old.SellsAds || req.Account.SellsAds,
-		ReconciledAt: max(old.ReconciledAt, req.Account.ReconciledAt),
-		ServedAt:     max(old.ServedAt, req.Account.ServedAt),
-	})
-	return &pb.SaveBillingAccountResponse{}, nil
+	if isNew && key.Bot != 0 {
+		a.ReconciledAt = tx.Now().UnixMilli() // The first sweep need not list the seller's whole history.
+	}
+	if isNew || a.Incarnation != tx.Incarnation() { // A node that joins later has a later RestoredAt.
+		a.Incarnation = tx.Incarnation()
+		a.RestoredAt = cmp.Or(max(0, tx.RestoredAt().UnixMilli()), tx.Now().UnixMilli())
+	}
+	a.Tenant = key.Tenant
+	a.Bot = key.Bot
+	a.SellsAds = a.SellsAds || req.Account.SellsAds
+	a.ReconciledAt = max(a.ReconciledAt, req.Account.ReconciledAt)
+	a.ServedAt = max(a.ServedAt, req.Account.ServedAt)
+	accounts.Put(tx, key, a)
+	return &pb.SaveBillingAccountResponse{Incarnation: a.Incarnation, RestoredAt: a.RestoredAt}, nil
 }
 
 func deleteAccount(tx *entity.Tx, req *pb.DeleteBillingAccountRequest) (*pb.DeleteBillingAccountResponse, error) {
-	accounts.Delete(tx, pb.BillingAccountKey{Tenant: req.Tenant})
+	accounts.Delete(tx, pb.BillingAccountKey{Tenant: req.Tenant, Bot: req.Bot})
 	return &pb.DeleteBillingAccountResponse{}, nil
 }
 
 func listAccounts(v *entity.View, req *pb.ListBillingAccountsRequest) (*pb.ListBillingAccountsResponse, error) {
 	resp := &pb.ListBillingAccountsResponse{}
-	for _, a := range accounts.ScanRange(v, pb.BillingAccountKey{Tenant: req.From}, pb.BillingAccountKey{Tenant: math.MaxUint32}) {
+	from := pb.BillingAccountKey{Tenant: req.From, Bot: req.FromBot}
+	for _, a := range accounts.ScanRange(v, from, pb.BillingAccountKey{Tenant: math.MaxUint32}) {
 		a = proto.CloneOf(a)
 		a.Key = unseal(v, a.SealedKey)[0]
 		a.SealedKey = nil
