@@ -31,11 +31,14 @@ type EgressFilter struct {
 	named  map[string]string  // cached first names of mentioned users; empty if anonymized
 	quoted map[authorKey]bool // cached results of Allows
 	asked  int
+
+	existing map[uint64]bool // cached results of isGone, inverted
 }
 
 // NewEgressFilter returns the EgressFilter for the caller.
 func NewEgressFilter(v *entity.View) *EgressFilter {
 	o := &EgressFilter{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}, named: map[string]string{}, quoted: map[authorKey]bool{}}
+	o.existing = map[uint64]bool{}
 	if !IsThread(v) {
 		return o
 	}
@@ -181,7 +184,10 @@ func (o *EgressFilter) prefetchMessage(e *entity.Event, sent *pb.MessageSent) {
 		func() { o.prefetchUser(sent.Forwarded.GetBy()) },
 		func() { o.prefetchMentions(sent.Content) },
 		func() {
-			entity.Each(o.v, o.quotedBy(e.Seq, sent), func(a *pb.QuotedAuthor) bool { return NewEgressFilter(o.v).Allows(a) })
+			entity.Each(o.v, o.quotedBy(e.Seq, sent), func(a *pb.QuotedAuthor) bool {
+				needsNoAsk := len(a.Seqs) > 0 && a.ConversationId == o.v.Self().ID
+				return needsNoAsk || NewEgressFilter(o.v).Allows(a)
+			})
 		},
 	)
 }

@@ -3,19 +3,25 @@ package conversation
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
 
 // An assistant's answer can quote any message in the model's context, so it may be sent to an external
-// service only while all of those messages' authors allow it, and the messages that it cites still exist.
+// service only while all of those messages' authors allow it, and the messages still exist.
 
-// maxQuoted limits the authors and cited messages that are stored per answer and checked per EgressFilter. An
-// answer with more is never sent to an external service. Checking 400 authors uses at most half of query_asks.
+// maxQuoted limits the authors that are stored per answer and checked per EgressFilter. An answer with
+// more authors is never sent to an external service. Checking 400 authors uses at most half of query_asks.
 const maxQuoted = 400
 
+// maxQuotedMessages is the same limit for the messages of one conversation. It is twice the sources of one answer, and
+// half of the lowest step_reads.
+const maxQuotedMessages = 1000
+
 // quotedAuthorsFunc returns the authors whose text the assistant answer at seq may quote.
-type quotedAuthorsFunc func(v entity.Viewer, seq uint64, answer *pb.MessageSent) []*pb.QuotedAuthor
+type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
 
 // DefineQuotedAuthors registers the function that returns the authors an answer may quote.
 func DefineQuotedAuthors(authors quotedAuthorsFunc) entity.Part {
@@ -25,19 +31,31 @@ func DefineQuotedAuthors(authors quotedAuthorsFunc) entity.Part {
 type authorKey struct {
 	in, copy uint64
 	member   uint32
+	hasSeqs  bool
 }
 
-func keyOfAuthor(a *pb.QuotedAuthor) authorKey { return authorKey{a.ConversationId, a.Copy, a.Member} }
+func keyOfAuthor(a *pb.QuotedAuthor) authorKey {
+	return authorKey{a.ConversationId, a.Copy, a.Member, len(a.Seqs) > 0}
+}
 
-// DedupAuthors removes duplicates in place. It keeps at most maxQuoted+1 authors, so that exceeding the
-// limit remains detectable.
-func DedupAuthors(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
-	seen := map[authorKey]bool{}
-	return slices.DeleteFunc(authors, func(a *pb.QuotedAuthor) bool {
-		drop := seen[keyOfAuthor(a)] || len(seen) > maxQuoted
-		seen[keyOfAuthor(a)] = true
-		return drop
-	})
+// DedupAuthors returns a copy of authors without duplicates, and with one list of messages per conversation. It keeps
+// one author or message more than the limit, so that exceeding it remains detectable.
+func DedupAuthors(authors []*pb.QuotedAuthor) (unique []*pb.QuotedAuthor) {
+	seen := map[authorKey]*pb.QuotedAuthor{}
+	for _, a := range authors {
+		if first := seen[keyOfAuthor(a)]; first != nil {
+			first.Seqs = append(first.Seqs, a.Seqs...)
+		} else if len(unique) <= maxQuoted {
+			unique = append(unique, proto.CloneOf(a))
+			seen[keyOfAuthor(a)] = unique[len(unique)-1]
+		}
+	}
+	for _, a := range unique {
+		slices.Sort(a.Seqs)
+		a.Seqs = slices.Compact(a.Seqs)
+		a.Seqs = a.Seqs[:min(len(a.Seqs), maxQuotedMessages+1)]
+	}
+	return unique
 }
 
 // Authors returns every author whose text may appear in a message that passed Check.
@@ -55,7 +73,7 @@ func (o *EgressFilter) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.Quot
 
 func (o *EgressFilter) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAuthor {
 	if authors, defined := entity.Defined[quotedAuthorsFunc](o.v, "assistants"); defined && sent.Generated != nil && !sent.Generated.Notice {
-		return authors(o.v, seq, sent)
+		return authors(o.v, seq)
 	}
 	return nil
 }
@@ -72,6 +90,12 @@ func (o *EgressFilter) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 // Allows reports whether both the author and the source conversation allow the caller to send the author's
 // text to an external service.
 func (o *EgressFilter) Allows(a *pb.QuotedAuthor) bool {
+	if len(a.Seqs) > 0 && a.ConversationId != o.v.Self().ID {
+		return entity.AskOptional[*pb.AuthorAllowsResponse](o.v, a).GetYes()
+	}
+	if len(a.Seqs) > 0 {
+		return !slices.ContainsFunc(a.Seqs, o.isGone)
+	}
 	yes, known := o.quoted[keyOfAuthor(a)]
 	switch {
 	case known || len(o.quoted) >= maxQuoted:
@@ -84,9 +108,18 @@ func (o *EgressFilter) Allows(a *pb.QuotedAuthor) bool {
 	case a.Copy == 0:
 		yes = o.ask(Name(o.v, a.Member)).GetYes()
 	case MessageExists(o.v, a.Copy):
-		forwarded := o.v.Event(a.Copy).Body.(*pb.MessageSent).Forwarded
-		yes = forwarded == nil || o.ask(forwarded.By).GetYes()
+		yes = o.ask(o.v.Event(a.Copy).Body.(*pb.MessageSent).Forwarded.GetBy()).GetYes()
 	}
 	o.quoted[keyOfAuthor(a)] = yes
 	return yes
+}
+
+// isGone reports whether a message has been deleted, or is beyond maxQuotedMessages.
+func (o *EgressFilter) isGone(seq uint64) bool {
+	exists, known := o.existing[seq]
+	if !known && len(o.existing) < maxQuotedMessages {
+		exists = MessageExists(o.v, seq)
+		o.existing[seq] = exists
+	}
+	return !exists
 }

@@ -87,6 +87,9 @@ func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 		return botScope(v, m)
 	}
 	scope := membershipScope(v, m)
+	if HidesMinorsFrom(v, m) {
+		scope.Hidden = withoutConcealed(v, m, scope.Hidden)
+	}
 	if own := scope.Hidden; HasPosts(v) {
 		reader := &Reader{v: v, who: viewer, member: m}
 		scope.Hidden = func(seq uint64) bool { return own(seq) || reader.hides(seq) }

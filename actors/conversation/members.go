@@ -59,6 +59,7 @@ func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admissio
 		info.Large = true
 		Info.Put(tx, info)
 	case said != nil:
+		concealMinors(tx, said)
 		seq = tx.Emit(said)
 		joinEvent = seq
 		recordJoin(tx, seq, how, users)
@@ -261,6 +262,7 @@ func RemoveMember(tx *entity.Tx, said proto.Message, user string) {
 	} else if !removed && !HidesMembers(tx) {
 		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LEFT, UserId: user})
 	}
+	concealMinors(tx, said)
 	seq := tx.EmitLast(said, key.User)
 	recordExit(tx, seq, said)
 	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBER_LEFT, seq, user)

@@ -132,10 +132,10 @@ func (c *verifier) hidden() {
 	counts := map[uint64]uint32{}
 	gone, _ := lastExpired.Get(c)
 	for key := range Hidden.Scan(c, nil) {
-		if key.Member == 0 || key.Member >= c.info.GetNextNumber() || key.Seq == 0 || key.Seq > head {
+		if key.Member >= c.info.GetNextNumber() || key.Seq == 0 || key.Seq > head {
 			c.report("member %d hid message %d, but the member or the message does not exist", key.Member, key.Seq)
 		}
-		if key.Seq > gone.GetSeq() { // Expiry deletes counts immediately, but Hidden rows only when the marker advances.
+		if key.Member != ordinaryMembers && key.Seq > gone.GetSeq() { // Expiry deletes counts immediately, but Hidden rows only when the marker advances.
 			counts[key.Seq]++
 		}
 	}

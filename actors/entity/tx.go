@@ -35,13 +35,14 @@ type Tx struct {
 	signals   []*Event
 	quotas    []Quota
 	tells     []*Tell
-	index     []Write         // writes to the timer index and dead letters
-	anonymous bool            // the current event has no author
-	lastFor   uint64          // LastFor of the event being emitted
-	dropped   uint64          // the last event that this Step has deleted
-	nextTimer int64           // earliest timer set by this Step, in Unix milliseconds, or 0
-	removed   []seqRange      // events that this Step has rewritten or deleted
-	saved     []requestRecord // inline replies preserved from removed events
+	index     []Write           // writes to the timer index and dead letters
+	anonymous bool              // the current event has no author
+	lastFor   uint64            // LastFor of the event being emitted
+	restrict  func(uint64) bool // see RestrictNext
+	dropped   uint64            // the last event that this Step has deleted
+	nextTimer int64             // earliest timer set by this Step, in Unix milliseconds, or 0
+	removed   []seqRange        // events that this Step has rewritten or deleted
+	saved     []requestRecord   // inline replies preserved from removed events
 	swept     []SweepCount
 	err       *Error  // first error from an After hook
 	isTell    bool    // the command is a tell
@@ -260,10 +261,18 @@ func (tx *Tx) EmitLast(body proto.Message, user uint64) uint64 {
 	return seq
 }
 
+// RestrictNext delivers the next event only to the listed users of its audience for whom keep is true. The ReadScope of
+// everyone else must hide the event, because their sessions read it from the log once they notice the gap.
+func (tx *Tx) RestrictNext(keep func(user uint64) bool) { tx.restrict = keep }
+
 // newEvent returns an event or a signal with its author and audience.
 func (tx *Tx) newEvent(t *EventType, body proto.Message) *Event {
 	rules := tx.reg.kinds[tx.ref.Kind]
 	e := &Event{Ref: tx.ref, At: tx.now.UnixMilli(), Type: t, Body: body, Audience: rules.Audience(tx), Imported: tx.isImport}
+	if keep := tx.restrict; keep != nil {
+		tx.restrict = nil
+		e.Audience = &Audience{Users: slices.DeleteFunc(slices.Clone(e.Audience.Users), func(user uint64) bool { return !keep(user) })}
+	}
 	redaction := RedactNone
 	if rules.Redaction != nil {
 		redaction = rules.Redaction(tx, body)

@@ -1775,12 +1775,11 @@ func (x *AnswerReceipt) GetAuthors() []*QuotedAuthor {
 type QuotedAuthor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // The author's member number. Zero refers to the conversation itself, until it is dissolved.
-	// As an alternative to `member`, the seq of a message that must still exist: a cited source, or a forwarded copy of
-	// the author's message.
-	Copy          uint64 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`    // The author's member number. Zero refers to the conversation itself, until it is dissolved.
+	Copy           uint64                 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`        // The seq of a forwarded copy of the author's message, as an alternative to `member`.
+	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // As another alternative, messages that must all still exist.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *QuotedAuthor) Reset() {
@@ -1832,6 +1831,13 @@ func (x *QuotedAuthor) GetCopy() uint64 {
 		return x.Copy
 	}
 	return 0
+}
+
+func (x *QuotedAuthor) GetSeqs() []uint64 {
+	if x != nil {
+		return x.Seqs
+	}
+	return nil
 }
 
 type AuthorAllowsResponse struct {
@@ -4594,11 +4600,12 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bIS_MINOR\x10\b:g\x9a\xb5\x18c\b\xe9\x03\x1a2to show which data an assistant read to answer you*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"c\n" +
+	"\bIS_MINOR\x10\b:g\x9a\xb5\x18c\b\xe9\x03\x1a2to show which data an assistant read to answer you*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"w\n" +
 	"\fQuotedAuthor\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
-	"\x04copy\x18\x03 \x01(\x04R\x04copy\"(\n" +
+	"\x04copy\x18\x03 \x01(\x04R\x04copy\x12\x12\n" +
+	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\"(\n" +
 	"\x14AuthorAllowsResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xaf\x02\n" +
 	"\n" +

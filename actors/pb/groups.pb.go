@@ -4298,6 +4298,8 @@ func (x *GroupCreated) GetName() string {
 }
 
 // MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations.
+// Where member lists hide minors, the events about a minor who joins, leaves or is removed reach only the users
+// involved and the moderators. Other members get a Hole.
 type MemberJoined struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The new member. The event's `by` is the user who added them, or the member if they joined on their

@@ -32,9 +32,11 @@ func TestKeys_BlockedEnvelopesAreMarkedAndRevealNothing(t *testing.T) {
 	s := newServer(t)
 	ann, bob, send := secretChat(s)
 	s.Block(ann, bob)
-	for range 40 { // More than a mailbox holds.
-		if got := send(bob, "chat"); proto.Size(got) != 0 {
-			t.Fatalf("the reply is %v, want no notification and no sign of the block", got)
+	_, _, sendUnblocked := secretChat(newServer(t))
+	for range 8 { // More than a stranger's share.
+		want := &pb.DeliverEnvelopesResponse{Full: sendUnblocked(bob, "chat").Full}
+		if got := send(bob, "chat"); !proto.Equal(got, want) {
+			t.Fatalf("the reply is %v, want %v: no notification and no sign of the block", got, want)
 		}
 	}
 	if got := firstEnvelope(s, ann); !got.Blocked || !got.KeysOnly {

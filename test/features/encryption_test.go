@@ -267,3 +267,26 @@ func TestEncryption_GroupHasAtMost100Members(t *testing.T) {
 		t.Errorf("the 101st member got %v, want too_large", err)
 	}
 }
+
+// Without the marked envelope, the device would accept the message when it is resent after an unblock.
+func TestKeys_CrowdedMailboxMarksBlockedMessage(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	s.publishKeys(ann)
+	pass := do[*pb.MailboxPassResponse](s, ann, "Mailbox.Pass", &pb.MailboxPassRequest{Address: "ann", UserId: "bob"}).Pass
+	s.deliver(ann, ann, nil, make([]byte, 2<<20))
+	s.Block(ann, bob)
+	stored := 0
+	for stored < 100 && len(s.deliver(bob, ann, pass, make([]byte, 40<<10)).Reply.(*pb.DeliverEnvelopesResponse).Full) == 0 {
+		stored++
+	}
+	if stored != 51 {
+		t.Errorf("the mailbox reports %d envelopes of a blocked user as accepted, want the 51 of a stranger's share", stored)
+	}
+	do[*pb.AckMailboxResponse](s, ann, "Mailbox.Ack", &pb.AckMailboxRequest{Address: "ann", Through: 1})
+	got := do[*pb.ReadMailboxResponse](s, ann, "Mailbox.Read", &pb.ReadMailboxRequest{Address: "ann"}).Envelopes
+	if len(got) == 0 || !got[0].Blocked {
+		t.Errorf("the device reads %d envelopes, want some that are marked as blocked", len(got))
+	}
+}

@@ -278,3 +278,36 @@ func TestRooms_RecheckedAfterCorrectionToMinor(t *testing.T) {
 		t.Errorf("her sessions check again = %v, and those in her room = %v", own, guests)
 	}
 }
+
+func TestRooms_RecheckedWhenMinorsTieEnds(t *testing.T) {
+	t.Parallel()
+	for _, tie := range []string{"friend", "contact"} {
+		s := newServer(t)
+		ann, mia := s.SignUp("ann"), s.SignUp("mia")
+		s.correctToMinor(mia)
+		end := func() {
+			do[*pb.RemoveContactResponse](s, mia, "Contacts.Remove", &pb.RemoveContactRequest{UserId: "ann"})
+		}
+		if tie == "friend" {
+			s.befriendIfHeard(mia, ann)
+			end = func() { do[*pb.RemoveFriendResponse](s, ann, "Friends.Remove", &pb.RemoveFriendRequest{UserId: "mia"}) }
+		} else {
+			do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
+		}
+		annsRoom, miasRoom := s.createRoom(ann), s.createRoom(mia)
+		if s.seating(mia, annsRoom) == nil || s.seating(ann, miasRoom) == nil {
+			t.Fatalf("a %s may not enter", tie)
+		}
+		var own, guests bool
+		s.OnEvent = func(e *entity.Event) {
+			if _, ok := e.Body.(*pb.AccessChanged); ok {
+				own = own || slices.Contains(e.Audience.Users, mia.Number)
+				guests = guests || e.Ref.ID == miasRoom && e.Audience.Subscribers
+			}
+		}
+		end()
+		if !own || !guests || s.seating(mia, annsRoom) != nil {
+			t.Errorf("without the %s, her sessions check again = %v, and those in her room = %v", tie, own, guests)
+		}
+	}
+}

@@ -29,6 +29,7 @@ type oracle struct {
 	friends map[entity.Ref]map[string]bool // by user and friend ID
 	minors  map[entity.Ref]bool
 
+	everMinor  map[entity.Ref]bool
 	adultSince map[entity.Ref]int64 // when a minor became an adult, in Unix milliseconds
 
 	readable   map[string]bool // the result of readableMarkers after readableAt commits
@@ -56,6 +57,7 @@ type conversationModel struct {
 	expired       map[uint64]bool          // messages that have expired
 	edits         map[uint64]uint64        // maps an edit's seq to its message's seq
 	deleted       map[string]map[uint64]bool
+	aboutMinor    []uint64 // the events in which a minor joins or leaves, which members may not get
 
 	channel     bool
 	large       bool
@@ -106,6 +108,7 @@ type messageModel struct {
 	mentionable   []string    // users who have not blocked the author
 	replyTo       uint64      // seq of the message being replied to
 	replyToAuthor string      // author of replyTo, if the reply counts as a mention
+	inLargeGroup  bool        // so that @all ignores blocks
 	mayMentionAll bool        // the message is in a group, and is not a forwarded copy
 	deletedByAll  bool        // every member has deleted the message for themselves
 }
@@ -116,6 +119,7 @@ func newOracle(w *world) *oracle {
 		w: w, conversations: map[entity.Ref]*conversationModel{}, logs: map[entity.Ref]uint64{},
 		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[tenantUser]bool{},
 		blocked: map[entity.Ref]map[string]bool{}, friends: map[entity.Ref]map[string]bool{}, minors: map[entity.Ref]bool{},
+		everMinor:  map[entity.Ref]bool{},
 		adultSince: map[entity.Ref]int64{}, keys: map[entity.Ref]*keysModel{},
 	}
 }
@@ -564,7 +568,7 @@ func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page ent
 		if hole, ok := e.Body.(*pb.Hole); ok {
 			for seq := at + 1; seq <= e.Seq; seq++ {
 				hasUnknownAuthor := t.isChatThread() && t.messages[seq] == nil // A thread hides events by their author.
-				if t.mayRead(user, seq) && !t.expired[seq] && !hasUnknownAuthor {
+				if t.mayRead(user, seq) && !t.expired[seq] && !hasUnknownAuthor && !slices.Contains(t.aboutMinor, seq) {
 					return fmt.Sprintf("a hole covers event %d, which they may read", seq)
 				}
 			}

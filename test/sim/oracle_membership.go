@@ -131,7 +131,12 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 	if !large && !gone {
 		want = t.audience(e.Seq)
 	}
-	if e.Audience.Subscribers != (large && !gone) || !slices.Equal(e.Audience.Users, want) {
+	isAboutMinor := o.namesMinor(e)
+	if isAboutMinor {
+		t.aboutMinor = append(t.aboutMinor, e.Seq)
+		want = slices.DeleteFunc(want, func(user uint64) bool { return !slices.Contains(e.Audience.Users, user) })
+	}
+	if e.Audience.Subscribers != (large && !gone) && !isAboutMinor || !slices.Equal(e.Audience.Users, want) {
 		o.w.fail("%s: event %d (%s) has the wrong recipients: users %v, subscribers: %v; the conversation is large: %v, its members are %v",
 			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Subscribers, large, t.audience(e.Seq))
 	}
@@ -148,7 +153,7 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 			continue
 		}
 		hears := e.Audience.Subscribers || slices.Contains(e.Audience.Users, number)
-		if hears != may {
+		if hears != may && (hears || !isAboutMinor) {
 			o.w.fail("%s: subscriber %s, event %d (%s): received = %v, but may read = %v", t.ref, user, e.Seq, e.Type.Name, hears, may)
 		}
 		if e.IsLastFor(number) {
@@ -158,6 +163,19 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 	if t.channel && e.By != "" && t.roles[e.By] < pb.Role_ADMIN {
 		o.w.fail("%s: event %d (%s) of a channel names %s, who is not an admin", t.ref, e.Seq, e.Type.Name, e.By)
 	}
+}
+
+// namesMinor reports whether a user who is or was a minor joins or leaves with e. The oracle lets the server choose which
+// members get such an event.
+func (o *oracle) namesMinor(e *entity.Event) bool {
+	var named []string
+	switch b := e.Body.(type) {
+	case *pb.MembersJoined:
+		named = b.UserIds
+	case *pb.MemberJoined, *pb.MemberLeft, *pb.MemberRemoved:
+		named = []string{b.(interface{ GetUserId() string }).GetUserId()}
+	}
+	return slices.ContainsFunc(named, func(user string) bool { return o.everMinor[entity.User(e.Ref.Tenant, user)] })
 }
 
 // disconnect ends all subscriptions.

@@ -99,6 +99,7 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 	case "Age":
 		age := &pb.Age{}
 		o.minors[ref] = w.Val != nil && proto.Unmarshal(w.Val, age) == nil && age.Band != pb.AgeBand_ADULT
+		o.everMinor[ref] = o.everMinor[ref] || o.minors[ref]
 		o.adultSince[ref] = age.AdultSince
 	case "PostSettings":
 		row := &pb.PostSettings{}

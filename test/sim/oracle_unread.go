@@ -34,7 +34,7 @@ func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 
 func (s *messageModel) mentions(user string) bool {
 	for _, part := range s.content.GetText().GetEntities() {
-		if part.Type == "mention_all" && s.mayMentionAll ||
+		if part.Type == "mention_all" && s.mayMentionAll && (s.inLargeGroup || slices.Contains(s.mentionable, user)) ||
 			part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
 			return true
 		}
@@ -70,6 +70,7 @@ func (o *oracle) observeMentions(e *entity.Event, env entity.Env) func() {
 		t := o.conversation(e.Ref)
 		s := t.messages[seq]
 		s.mentionable = heeding
+		s.inLargeGroup = t.large
 		s.replyToAuthor = ""
 		s.mayMentionAll = t.group && !t.channel && !t.posts.tribe
 		if to := t.messages[s.replyTo]; to != nil && to.content != nil && t.group && !t.channel && !t.posts.tribe && !entity.IsAssistant(s.by) {

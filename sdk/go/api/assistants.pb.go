@@ -1752,9 +1752,10 @@ type QuotedAuthor struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// The author's member number. Zero refers to the conversation itself, until it is dissolved.
 	Member uint32 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`
-	// As an alternative to `member`, the seq of a message that must still exist: a cited source, or a forwarded copy of
-	// the author's message.
-	Copy          uint64 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`
+	// The seq of a forwarded copy of the author's message, as an alternative to `member`.
+	Copy uint64 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`
+	// As another alternative, messages that must all still exist.
+	Seqs          []uint64 `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1808,6 +1809,13 @@ func (x *QuotedAuthor) GetCopy() uint64 {
 		return x.Copy
 	}
 	return 0
+}
+
+func (x *QuotedAuthor) GetSeqs() []uint64 {
+	if x != nil {
+		return x.Seqs
+	}
+	return nil
 }
 
 // An AssistantUse is the usage record of one question.
@@ -2355,11 +2363,12 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bIS_MINOR\x10\b\"c\n" +
+	"\bIS_MINOR\x10\b\"w\n" +
 	"\fQuotedAuthor\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
-	"\x04copy\x18\x03 \x01(\x04R\x04copy\"\xa2\x03\n" +
+	"\x04copy\x18\x03 \x01(\x04R\x04copy\x12\x12\n" +
+	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\"\xa2\x03\n" +
 	"\fAssistantUse\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +

@@ -4565,11 +4565,10 @@ export interface QuotedAuthor {
   conversation_id?: number;
   /** The author's member number. Zero refers to the conversation itself, until it is dissolved. */
   member?: number;
-  /**
-   * As an alternative to `member`, the seq of a message that must still exist: a cited source, or a forwarded copy of
-   * the author's message.
-   */
+  /** The seq of a forwarded copy of the author's message, as an alternative to `member`. */
   copy?: number;
+  /** As another alternative, messages that must all still exist. */
+  seqs?: number[];
 }
 
 /** An AssistantUse is the usage record of one question. */
@@ -7461,7 +7460,11 @@ export interface GroupCreated {
   name?: string;
 }
 
-/** MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations. */
+/**
+ * MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations.
+ * Where member lists hide minors, the events about a minor who joins, leaves or is removed reach only the users
+ * involved and the moderators. Other members get a Hole.
+ */
 export interface MemberJoined {
   /**
    * The new member. The event's `by` is the user who added them, or the member if they joined on their

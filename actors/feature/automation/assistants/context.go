@@ -99,7 +99,7 @@ func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMe
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
 		turn := &pb.HistoryTurn{
 			Question: egress.RedactedText(talked[i].sent.Content), Answer: conversation.PlainText(answer.sent.Content),
-			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: dependencies(r, answer.sent),
+			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: dependencies(r),
 		}
 		room -= len(turn.Question) + len(turn.Answer)
 		if room < 0 || len(all) == maxTurns {

@@ -32,25 +32,24 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 }
 
 // quoted returns the authors that the answer at seq may quote, including the asker.
-func quoted(v entity.Viewer, seq uint64, answer *pb.MessageSent) []*pb.QuotedAuthor {
+func quoted(v entity.Viewer, seq uint64) []*pb.QuotedAuthor {
 	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: seq})
 	if !ok {
 		return nil
 	}
-	return append([]*pb.QuotedAuthor{{ConversationId: v.Self().ID, Member: r.Asker}}, dependencies(r, answer)...)
+	return append([]*pb.QuotedAuthor{{ConversationId: v.Self().ID, Member: r.Asker}}, dependencies(r)...)
 }
 
-// dependencies returns the authors of an answer's sources, and the messages that it cites. Uncited sources are left out,
-// because there can be hundreds, and the deletion of any would remove the answer from the model's history.
-func dependencies(r *pb.AnswerReceipt, answer *pb.MessageSent) []*pb.QuotedAuthor {
+// dependencies returns an answer's sources and their authors. Uncited sources count too, because a model can quote
+// without citing.
+func dependencies(r *pb.AnswerReceipt) []*pb.QuotedAuthor {
 	all := slices.Clone(r.GetAuthors())
-	cited := citations(conversation.PlainText(answer.Content))
-	for i, s := range r.GetSources() {
-		if cited[i+1] && s.Seq != 0 {
-			all = append(all, &pb.QuotedAuthor{ConversationId: s.ConversationId, Copy: s.Seq})
+	for _, s := range r.GetSources() {
+		if s.Seq != 0 {
+			all = append(all, &pb.QuotedAuthor{ConversationId: s.ConversationId, Seqs: []uint64{s.Seq}})
 		}
 	}
-	return all
+	return conversation.DedupAuthors(all)
 }
 
 // depersonalize removes the fields that reveal whether the asker is a minor, or how other users' privacy

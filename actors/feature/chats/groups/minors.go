@@ -9,15 +9,9 @@ import (
 	"kith.example/actors/user"
 )
 
-// hidesMinors reports whether the member lists that me reads omit minors. They do wherever strangers can meet.
-//
-// Moderators see everyone, because they must be able to remove any member. So do the members of a small private group
-// or an encrypted one, who must know who reads their messages.
+// hidesMinors reports whether the member lists that me reads omit minors.
 func hidesMinors(v entity.Viewer, me *pb.Member) bool {
-	info := conversation.Of(v)
-	hasStrangers := info.Type == pb.Conversation_TRIBE || info.ParentId != 0 || info.PublicFrom != 0 || info.Username != "" ||
-		info.JoinRule == pb.JoinRule_OPEN || info.JoinRule == pb.JoinRule_BY_REQUEST || int(info.Members) > conversation.MaxAcquainted.Of(v)
-	return hasStrangers && !info.Encrypted && !v.Caller().IsTenant() && !seesSanctions(v, me)
+	return !v.Caller().IsTenant() && conversation.HidesMinorsFrom(v, me)
 }
 
 // withoutHiddenMinors returns the given members, except for the minors that me may not list. Admins are always listed.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -89,14 +91,29 @@ func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	return nil
 }
 
-// onAgeChanged handles a user who turns out to be a minor. It rechecks their access to rooms, and the
-// access of everyone in the rooms they own.
+// onAgeChanged handles a user who turns out to be a minor.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if account, _ := user.Accounts.Get(tx); changed.Rechecked && user.IsMinor(tx) {
+	if changed.Rechecked {
+		recheckIfMinor(tx)
+	}
+	return nil
+}
+
+// onTieChanged handles a change to a friend, a contact or the guardian. An event without a user can be about anyone.
+func onTieChanged[Event proto.Message](tx *entity.Tx, changed Event) error {
+	named, _ := any(changed).(interface{ GetUserId() string })
+	if named == nil || named.GetUserId() == "" || !user.IsClose(tx, tx.Person(named.GetUserId())) {
+		recheckIfMinor(tx)
+	}
+	return nil
+}
+
+// recheckIfMinor rechecks a minor's access to rooms, and the access of everyone in the rooms that they own.
+func recheckIfMinor(tx *entity.Tx) {
+	if account, _ := user.Accounts.Get(tx); user.IsMinor(tx) {
 		tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.AccessChanged{})
 		tellOwnRooms(tx, &pb.ApplyRoomBlockRequest{UserId: account.GetUserId()})
 	}
-	return nil
 }
 
 func tellOwnRooms(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) {

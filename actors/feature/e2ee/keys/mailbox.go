@@ -56,12 +56,13 @@ func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelop
 
 // admit returns the row for an envelope from the caller, or nil if the user does not accept it.
 //
-// A blocked user can fill a mailbox only until it is crowded. Their keys are needed because their group messages
-// stay visible. Their secret messages tell the device what to discard: the sender resends them after the block.
+// A blocked user's keys are needed because their group messages stay visible, but a crowded mailbox drops them. Their
+// secret messages tell the device what to discard, because the sender resends them after the block. So these are never
+// dropped, and take a share like anyone's.
 func admit(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelope) *pb.Envelope {
 	box, _ := mailboxes.Get(tx, pb.MailboxStateKey{Address: e.Address})
 	row := &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly}
-	if isCrowded(box) && user.HasBlocked(tx, tx.Caller()) || req.KeysOnly && !req.Member {
+	if req.KeysOnly && (!req.Member || isCrowded(box) && user.HasBlocked(tx, tx.Caller())) {
 		return nil
 	}
 	if req.KeysOnly {

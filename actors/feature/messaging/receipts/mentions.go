@@ -29,15 +29,13 @@ func recordMentions(tx *entity.Tx, sent *pb.MessageSent) error {
 		return nil
 	}
 	seq := tx.Head().Message
-	var numbers []uint32
 	for i, m := range members {
-		numbers = append(numbers, m.Number)
 		if conversation.Of(tx).GetLarge() && i < conversation.MaxMentionNotices.Of(tx) {
 			told := &pb.DialogMentionRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId}
 			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), told)
 		}
 	}
-	return setMentions(tx, seq, numbers, all)
+	return setMentions(tx, seq, members, all)
 }
 
 // onMessageEdited updates the mentions of an edited message. Members who are mentioned only
@@ -48,11 +46,7 @@ func onMessageEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	if !ok {
 		return nil // The body could not be decoded.
 	}
-	var numbers []uint32
-	for _, m := range mentioned(tx, edited.Seq, sent) {
-		numbers = append(numbers, m.Number)
-	}
-	return setMentions(tx, edited.Seq, numbers, conversation.MentionsAll(tx, sent))
+	return setMentions(tx, edited.Seq, mentioned(tx, edited.Seq, sent), conversation.MentionsAll(tx, sent))
 }
 
 func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
@@ -86,16 +80,26 @@ func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
 
 // setMentions replaces the list of members whom a message mentions. It returns an error if the message
 // newly mentions all members, and the caller may not do so.
-func setMentions(tx *entity.Tx, seq uint64, members []uint32, all bool) error {
+func setMentions(tx *entity.Tx, seq uint64, named []*pb.Member, all bool) error {
 	key := pb.MentionsKey{Seq: seq}
 	old, had := conversation.Mentions.Get(tx, key)
-	if !had && len(members) == 0 && !all {
+	if !had && len(named) == 0 && !all {
 		return nil
 	}
 	if all && !old.GetAll() {
 		if err := conversation.AuthorizeMentionAll(tx); err != nil {
 			return err
 		}
+	}
+	if all {
+		if rest, isBlocked := membersWithoutBlockers(tx); isBlocked {
+			named = conversation.FilterReaders(tx, seq, rest)
+			all = false
+		}
+	}
+	var members []uint32
+	for _, m := range named {
+		members = append(members, m.Number)
 	}
 	ordinal := tx.Event(seq).Ordinal()
 	if all != old.GetAll() {
@@ -117,4 +121,20 @@ func setMentions(tx *entity.Tx, seq uint64, members []uint32, all bool) error {
 	}
 	conversation.Mentions.Put(tx, key, &pb.Mentions{Members: members, All: all})
 	return nil
+}
+
+// membersWithoutBlockers returns the other members who have not blocked the caller, and whether any has. A large group has
+// too many members to ask.
+func membersWithoutBlockers(tx *entity.Tx) (rest []*pb.Member, isBlocked bool) {
+	if conversation.Of(tx).GetLarge() {
+		return nil, false
+	}
+	var others []*pb.Member
+	for key := range conversation.CurrentMembers.Scan(tx, nil) {
+		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.UserId != tx.Caller().User && !entity.IsAutomated(m.UserId) {
+			others = append(others, m)
+		}
+	}
+	rest = user.WithoutBlockers(tx, others)
+	return rest, len(rest) < len(others)
 }

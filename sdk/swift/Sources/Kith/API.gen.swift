@@ -7826,6 +7826,8 @@ extension API {
     }
 
     /// MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations.
+    /// Where member lists hide minors, the events about a minor who joins, leaves or is removed reach only the users
+    /// involved and the moderators. Other members get a Hole.
     public struct MemberJoined: Codable, Equatable, Sendable {
         /// The new member. The event's `by` is the user who added them, or the member if they joined on their
         /// own.
@@ -12509,7 +12511,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "56e8992500a68687"
+    static let schemaVersion = "6a73aac238cb2f62"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

@@ -1,0 +1,44 @@
+package features_test
+
+import (
+	"slices"
+	"testing"
+
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/actors/policy"
+)
+
+func TestGroups_EventsNameNoMinorToStrangers(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	owner, stranger, minor, adult := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia"), s.SignUp("bob")
+	s.correctToMinor(minor)
+	group := s.CreateGroup(owner)
+	s.Join(stranger, group)
+	var events []*entity.Event
+	s.OnEvent = func(e *entity.Event) {
+		if _, named := e.Body.(interface{ GetUserId() string }); named && e.Ref.ID == group {
+			events = append(events, e)
+		}
+	}
+	s.Join(minor, group)
+	do[*pb.LeaveResponse](s, minor, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
+	s.Join(minor, group)
+	do[*pb.RemoveResponse](s, owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: "mia"})
+	s.Join(adult, group)
+	if len(events) != 5 {
+		t.Fatalf("got %d events about members, want 5", len(events))
+	}
+	pol, _ := policy.Profile("dev")
+	for i, e := range events {
+		isAboutMinor := i < 4
+		for who, want := range map[entity.Caller]bool{owner: true, stranger: !isAboutMinor, minor: isAboutMinor} {
+			page := s.Registry.Replay(s.Rows(), e.Ref, who, &pol, e.Seq-1, 1)
+			replayed := len(page.Events) > 0 && page.Events[0].Type == e.Type
+			if live := slices.Contains(e.Audience.Users, who.Number); live != want || replayed != want {
+				t.Errorf("%s gets %s %d: live = %t, from the log = %t, want %t", who.User, e.Type.Name, e.Seq, live, replayed, want)
+			}
+		}
+	}
+}
