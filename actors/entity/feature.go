@@ -12,21 +12,8 @@ import (
 
 // A Feature is a named set of handlers, hooks and other parts. Every method belongs to a Feature.
 type Feature struct {
-	Name     string
-	Parts    []Part
-	SimHints SimHints
-}
-
-// SimHints tells the simulation how to generate requests that succeed. Servers ignore it.
-type SimHints struct {
-	// Values maps request field names to typical values: strings, numbers, booleans or enum value names.
-	Values map[string][]string
-	// TextEntity is the type of text entity that marks the feature's messages. If set, generated requests
-	// refer only to such messages.
-	TextEntity string
-	// Sequence lists methods that random requests rarely combine. When the simulation brings many users
-	// into one conversation, each calls these methods in order.
-	Sequence []string
+	Name  string
+	Parts []Part
 }
 
 // A Part is one component of a Feature. Create it with Command, Query, Before, After, AfterCommands,

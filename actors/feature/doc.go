@@ -357,7 +357,7 @@
 //	copied   PollVote  options
 //
 // The crash simulation calls every method with random values, and must write to every table. If
-// your methods rarely succeed, put useful values in the Feature's SimHints (see polls/polls.go).
+// your methods rarely succeed, put useful values in test/sim/hints.go, or for a custom server in sim.Run.Hints.
 //
 //	make feature ONLY=polls                                 generate code, and test the feature
 //	go test ./test/features -run 'TestCrash$' -for 20s -v   show how often each method succeeds

@@ -116,7 +116,7 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 		run(seed)
 	}
 	if len(missing) > 0 {
-		t.Fatalf("%d simulations did not cover %v: add useful values to the SimHints of their features", maxSeeds, missing)
+		t.Fatalf("%d simulations did not cover %v: add useful values for their features to test/sim/hints.go", maxSeeds, missing)
 	}
 	mutanttest.UpdateSeeds(t, "coverage", greedyCover(want, covered)...)
 }
@@ -125,18 +125,14 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 // state of the store that has a table which is not yet in restored.
 func coverageOf(t *testing.T, seed uint64, restored map[string]bool) []string {
 	// Random requests rarely name a readable message or an existing folder, so these methods need a sequence.
-	sequences := map[string][]string{
-		"reminders": {"Reminders.Set"},
-		"pins":      {"Pins.Pin"},
-		"folders":   {"Folders.Create", "Folders.Update", "Folders.ChangeChats", "Folders.Move"},
-	}
-	all := slices.Clone(feature.All)
-	for i, f := range all {
-		all[i].SimHints.Sequence = slices.Concat(f.SimHints.Sequence, sequences[f.Name])
+	hints := map[string]sim.Hints{
+		"reminders": {Sequence: []string{"Reminders.Set"}},
+		"pins":      {Sequence: []string{"Pins.Pin"}},
+		"folders":   {Sequence: []string{"Folders.Create", "Folders.Update", "Folders.ChangeChats", "Folders.Move"}},
 	}
 	reg := newServer(t).Registry
 	tables := map[string]bool{}
-	run := sim.Run{Seed: seed, Steps: *steps, Secret: storeSecret, Tally: map[string]sim.CallCounts{}}
+	run := sim.Run{Seed: seed, Steps: *steps, Secret: storeSecret, Hints: hints, Tally: map[string]sim.CallCounts{}}
 	run.Inspect = func(rows entity.Reader) {
 		present := tablesIn(t, reg, rows)
 		maps.Copy(tables, present)
@@ -146,7 +142,7 @@ func coverageOf(t *testing.T, seed uint64, restored map[string]bool) []string {
 			verifyAndRestore(t, rows)
 		}
 	}
-	if err := sim.Crash(run, all...); err != nil {
+	if err := sim.Crash(run, feature.All...); err != nil {
 		t.Fatal(err)
 	}
 	if t.Failed() {

@@ -21,6 +21,9 @@ type Run struct {
 	// Tally, if set, counts the results of calls, by the name of the method.
 	Tally map[string]CallCounts
 
+	// Hints adds to the built-in hints, by the name of the feature.
+	Hints map[string]Hints
+
 	// Secret is the store's secret. The default is the zero Secret.
 	Secret entity.Secret
 
@@ -75,7 +78,7 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	w.secret = run.Secret
 	w.inspect = run.Inspect
 	w.tally = run.Tally
-	return &driver{w: w, features: features, methods: reg.Methods()}, nil
+	return &driver{w: w, features: features, customHints: run.Hints, methods: reg.Methods()}, nil
 }
 
 // run performs the given number of steps, followed by the final checks. Any panic, including one in the

@@ -39,9 +39,10 @@ type driver struct {
 	item             uint64                  // scheduled message for the next call; zero means random
 	encounterPending bool                    // planEncounter has run, and planWaves should follow
 
-	features []entity.Feature
-	hints    entity.SimHints // hints for the next call's feature
-	marked   uint64          // target seq for the next call; zero means random
+	features    []entity.Feature
+	customHints map[string]Hints // Run.Hints
+	hints       Hints            // hints for the next call's feature
+	marked      uint64           // target seq for the next call; zero means random
 }
 
 const (
@@ -426,13 +427,8 @@ func valueOf(fd protoreflect.FieldDescriptor, words string) (v protoreflect.Valu
 
 // useHints selects the declared test values of a feature for the next requests.
 func (d *driver) useHints(feature string) {
-	d.hints = entity.SimHints{}
+	d.hints = d.hintsOf(feature)
 	d.marked = 0
-	for _, f := range d.features {
-		if f.Name == feature {
-			d.hints = f.SimHints
-		}
-	}
 }
 
 // targetFeatureMessage usually points the next call at a message created by the method's own feature, such

@@ -12,7 +12,7 @@ import (
 )
 
 // planLargeGroup plans a scenario in which all users join a group, send messages, run each feature's
-// SimHints.Sequence, and then mostly leave. This makes a conversation large and then small again while
+// Hints.Sequence, and then mostly leave. This makes a conversation large and then small again while
 // work is in flight, which random calls rarely do.
 func (d *driver) planLargeGroup() {
 	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
@@ -167,11 +167,11 @@ func (d *driver) planAuthorActions() {
 	}
 }
 
-// planFeatureActions plans the calls in each feature's SimHints.Sequence.
+// planFeatureActions plans the calls in each feature's Hints.Sequence.
 func (d *driver) planFeatureActions(user string) {
 	for _, f := range d.features {
 		d.useHints(f.Name)
-		for _, method := range f.SimHints.Sequence {
+		for _, method := range d.hints.Sequence {
 			if !slices.Contains(d.targetsFor(method), d.conv) {
 				continue
 			}

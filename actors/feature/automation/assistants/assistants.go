@@ -66,7 +66,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Command(audit),
 
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, SimHints: entity.SimHints{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
+}}
 
 var (
 	askPurpose     = policy.NewPurpose("assistants", 1, "to send your questions, and any data you allow an assistant to read, to its AI model", hasAssistants{})

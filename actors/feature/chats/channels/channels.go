@@ -20,9 +20,6 @@ var Feature = entity.Feature{Name: "channels", Parts: []entity.Part{
 	entity.Command(view),
 	entity.Query(views),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, SimHints: entity.SimHints{
-	Sequence: []string{"Channels.View", "Channels.View", "Channels.Views"},
-	Values:   map[string][]string{"photo": {""}},
 }}
 
 func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelResponse, error) {

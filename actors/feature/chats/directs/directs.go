@@ -53,7 +53,7 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(review),
 	entity.Before(beforeRecheck),
 	entity.Command(closeForMinor),
-}, SimHints: entity.SimHints{Values: map[string][]string{"link": {""}}}}
+}}
 
 var silentRefusals = policy.NewBool("silent_refusals", true, policy.Setting[bool]{
 	About: "hides from senders that a recipient does not accept their messages: sending succeeds, but nothing is delivered. If " +

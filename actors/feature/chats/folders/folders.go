@@ -25,7 +25,7 @@ var Feature = entity.Feature{Name: "folders", Parts: []entity.Part{
 	entity.Query(list),
 	entity.After(onDialogLeft),
 	entity.Verify(pb.Kind_USER, check),
-}, SimHints: entity.SimHints{Values: map[string][]string{"folder_id": {"1", "2"}, "chat_types": {"CONTACTS", "GROUPS"}}}}
+}}
 
 const (
 	// maxNameChars limits a folder's name, so that it fits on a tab.

@@ -116,13 +116,6 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.After(audited[*pb.ProtectionChanged]),
 	entity.After(audited[*pb.ChannelChanged]),
 	entity.After(audited[*pb.AutoDeleteChanged]),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Mostly open, so that simulated users can join.
-		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
-		"max_uses": {"0", "1"}, "slow_mode_seconds": {"0", "0", "1"}, "withheld": {"SEND_IMAGES", "REACT"}, "photo": {""},
-		"encrypted": {"false"}, "add_directly": {"false"}, "max_members": {"0", "0", "50"}, "no_ban": {"false", "false", "true"},
-	},
 }}
 
 // Membership limits. Step time and memory use do not grow with the member count: conversations larger than

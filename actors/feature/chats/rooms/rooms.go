@@ -44,11 +44,6 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 
 	entity.Command(setAttribute),
 	entity.Query(listAttributes),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"name": {"lobby", "stage"}, "key": {"topic", "stream"}, "seats": {"0", "2", "50"}, "priority": {"PRIORITY_UNSPECIFIED", "LOW"},
-		"until": {"0"},
-	},
 }}
 
 var ownRooms = entity.TableBy[pb.OwnRoomKey]()

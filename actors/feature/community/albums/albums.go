@@ -45,9 +45,6 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	entity.Before(beforeFileReport),
 	entity.Before(beforeFinishCase),
 	entity.Command(setHidden),
-}, SimHints: entity.SimHints{
-	Values:     map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
-	TextEntity: entityType,
 }}
 
 const (

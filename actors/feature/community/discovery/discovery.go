@@ -74,9 +74,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Command(dismiss),
 	entity.Command(reviewRelations),
 	entity.Before(beforeForgetRelation),
-}, SimHints: entity.SimHints{Values: map[string][]string{
-	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "tags": {"kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
-}}}
+}}
 
 var enabled = policy.NewBool("discovery", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},

@@ -64,12 +64,6 @@ var Feature = entity.Feature{Name: "meetups", Parts: []entity.Part{
 	entity.After(onDeviceSignedOut),
 	entity.Before(beforeRecognizeDevice),
 	entity.After(onDialogLeft),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"title": {"Picnic"}, "area": {"", "881fb46741fffff"}, "seats": {"1", "2", "3"}, "guests": {"0", "0", "1"}, "date": {"0", "1", "2"},
-		"state": {"GOING", "GOING", "MAYBE"}, "code": {""}, "tribe_id": {"0"}, "recurrence": {"", "FREQ=DAILY;COUNT=2"},
-	},
-	TextEntity: entityType,
 }}
 
 // Length limits in characters. The title and description limits match Discord's.

@@ -68,10 +68,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.After(onGroupDissolved),
 
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, SimHints: entity.SimHints{Values: map[string][]string{
-	"name": {"Paddlers", "Hikers"}, "visibility": {"PUBLIC", "LISTED"}, "join_rule": {"OPEN"}, "tags": {"kayak"},
-	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""},
-}}}
+}}
 
 // Length limits in characters.
 const (

@@ -25,7 +25,7 @@ var Feature = entity.Feature{Name: "vault", Parts: []entity.Part{
 	entity.Define("vault", user.FileHolder(countReferences)),
 	entity.Define("vault files", user.VaultFiles(fileIDs)),
 	entity.Before(beforeSetIdentity),
-}, SimHints: entity.SimHints{Values: map[string][]string{"name": {"link", "backup"}, "version": {"0"}, "ref": {""}}}}
+}}
 
 const (
 	// maxItems limits a user's items, so that one Step can read or delete them all.

@@ -58,8 +58,6 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(forgetOwner),
 	entity.Command(notePrivilege),
 	entity.Command(forgetRelation),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"days": {"0", "730"}},
 }}
 
 const day = 24 * time.Hour

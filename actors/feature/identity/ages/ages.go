@@ -32,11 +32,6 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 
 	entity.Command(refuseDevice),
 	entity.Query(deviceRefusal),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"birth_date": {"1990-05-31", "2001-02-28", "2009-12-31", "2011-06-15", "2016-01-01"}, "country": {"DE", "US"},
-		"reason": {"They are eleven"},
-	},
 }}
 
 // maxAge is the highest plausible age, in years.

@@ -17,8 +17,6 @@ var Feature = entity.Feature{Name: "consents", Parts: []entity.Part{
 	entity.Query(list),
 	entity.Query(history),
 	entity.After(onConsentWithdrawn),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"purpose": {"contacts"}, "version": {"1"}},
 }}
 
 func give(tx *entity.Tx, req *pb.GiveConsentRequest) (*pb.GiveConsentResponse, error) {

@@ -33,8 +33,6 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.After(resignIfMinor),
 	entity.After(onAccountErased),
 	entity.Before(beforeForgetRelation),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"purposes": {"contacts"}},
 }}
 
 // maxWards limits the minors per guardian. It is enough for a large family or a group home, but not for

@@ -15,8 +15,6 @@ import (
 var Feature = entity.Feature{Name: "terms", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(accept),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"version": {"1"}},
 }}
 
 func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) {

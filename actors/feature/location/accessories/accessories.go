@@ -22,8 +22,6 @@ var Feature = entity.Feature{Name: "accessories", Parts: []entity.Part{
 	entity.Command(rename),
 	entity.Command(unpair),
 	entity.Query(list),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"fingerprint": {"0123456789abcdef", "fedcba9876543210"}},
 }}
 
 var (

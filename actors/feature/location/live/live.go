@@ -42,8 +42,6 @@ var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 	entity.After(onConsentWithdrawn),
 	entity.After(onDeviceSignedOut),
 	entity.After(endOwnShares[*pb.UserRestricted]),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"seconds": {"60", "900"}, "near_m": {"0", "500"}},
 }}
 
 var (

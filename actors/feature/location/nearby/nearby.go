@@ -53,8 +53,6 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.Query(getInterests),
 	entity.After(dropInterestsOnConsentWithdrawn),
 	entity.After(dropInterestsOnAgeChanged),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}, "max_km": {"0", "5"}, "genders": {"woman"}},
 }}
 
 var (

@@ -39,8 +39,6 @@ var Feature = entity.Feature{Name: "calls", Parts: []entity.Part{
 	entity.Command(stopRinging),
 	entity.Query(listIncoming),
 	entity.After(onPersonBlocked),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"call_id": {"0"}},
 }}
 
 var (

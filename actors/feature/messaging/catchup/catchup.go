@@ -19,7 +19,7 @@ import (
 var Feature = entity.Feature{Name: "catchup", Parts: []entity.Part{
 	entity.Query(missed),
 	entity.Query(overview),
-}, SimHints: entity.SimHints{Values: map[string][]string{"from": {"0", "1"}, "since": {"0"}}}}
+}}
 
 const (
 	// Highlights per conversation. More than 20 would no longer be a summary.

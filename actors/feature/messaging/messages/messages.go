@@ -46,7 +46,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.After(onPostChanged),
-}, SimHints: entity.SimHints{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}, "through": {"0", "0", "3", "8"}}}}
+}}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {

@@ -25,10 +25,6 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, SimHints: entity.SimHints{
-	Values:     map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}, "auto_delete_seconds": {"0"}},
-	TextEntity: conversation.PollEntityType,
-	Sequence:   []string{"Polls.Create", "Polls.Vote"},
 }}
 
 // Poll limits match Telegram's. Lengths are in code points.

@@ -25,8 +25,6 @@ var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"emoji": {"👍", conversation.Like, "🎉"}},
 }}
 
 var (

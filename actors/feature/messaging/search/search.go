@@ -38,7 +38,7 @@ var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
 	entity.Query(rate),
 	entity.Command(setFrequent),
 	entity.Command(forgetFrequent),
-}, SimHints: entity.SimHints{Values: map[string][]string{"words": {"a", "town", "sqare"}, "from": {""}, "kind": {"KIND_UNSPECIFIED"}}}}
+}}
 
 const (
 	// Results per page. Even in the worst case, 50 excerpts fit in one frame.

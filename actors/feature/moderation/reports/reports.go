@@ -32,7 +32,7 @@ var Feature = entity.Feature{Name: "reports", Parts: []entity.Part{
 	entity.Command(remove),
 	entity.Command(logRemoval),
 	entity.Before(beforeRevoke),
-}, SimHints: entity.SimHints{Values: map[string][]string{"link": {""}, "item_id": {"0", "0", "0", "1"}}}}
+}}
 
 const (
 	// maxTextChars limits the text of a report. It matches Telegram's limit.

@@ -42,11 +42,6 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Query(find),
 	entity.Query(mayFind),
 	entity.Query(ownsNumber),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"first_name": {"Ann", "Mum"}, "last_name": {"", "Lee"},
-		"phone_number": {"+15550000000", "+15550000001", "+15550000002", "+15550000003"},
-	},
 }}
 
 var maxContacts = policy.NewInt("max_contacts", 5000, policy.Setting[int]{Unit: "people", Min: 1, Max: 100_000,

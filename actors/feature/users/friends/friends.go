@@ -42,12 +42,6 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Query(listRequests),
 	entity.Verify(pb.Kind_USER, checkUser),
 	entity.Verify(pb.Kind_CONVERSATION, checkPair),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"rule":    {"AT_ONCE", "CONFIRM", "CONFIRM", "CONFIRM", "CONFIRM", "ANSWER", "REVIEW", "NEVER"},
-		"answers": {"blue", " Blue"}, "answer": {"blue"}, "question": {"Which colour?"}, "text": {"", "hello"},
-		"tags": {"family", "work"}, "image": {""},
-	},
 }}
 
 const day = 24 * time.Hour

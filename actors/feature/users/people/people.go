@@ -22,8 +22,6 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(acquainted),
 	entity.Query(quotaUsed),
 	entity.Command(spendQuota),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // "as" and user_id are mutually exclusive.
 }}
 
 var publicUsernames = policy.NewBool("public_usernames", false, policy.Setting[bool]{

@@ -20,8 +20,6 @@ var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Command(block),
 	entity.Command(unblock),
 	entity.Query(listBlocked),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // "as" and user_id are mutually exclusive.
 }}
 
 var (

@@ -39,8 +39,6 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Before(beforeChangeBot),
 	entity.Before(beforeSetBotProfile),
 	entity.After(onAccountErased),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
 }}
 
 var maxBioChars = policy.NewInt("max_bio_chars", 70, policy.Setting[int]{Unit: "code points", Min: 0, Max: 4096, Premium: true,
