@@ -371,7 +371,9 @@ func onReminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
 }
 
 func review(tx *entity.Tx, req *pb.ReviewPushRequest) (*pb.ReviewPushResponse, error) {
-	tx.EmitAnonymous(&pb.PushDue{}) // Stops a handoff that is based on an earlier Peek; see mayHandOff.
+	if tokens.Any(tx, nil) {
+		tx.EmitAnonymous(&pb.PushDue{}) // Stops a handoff that is based on an earlier Peek; see mayHandOff.
+	}
 	recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId && n.Post == 0 })
 	return &pb.ReviewPushResponse{}, nil
 }
