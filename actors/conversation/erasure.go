@@ -83,7 +83,7 @@ func AllMembersErased(tx *entity.Tx) bool {
 	return true
 }
 
-// RevokeBatch limits the messages that one Step revokes. Revoking a message writes about 10 rows, plus one
+// RevokeBatch is the number of messages that one Step can always revoke. Revoking a message writes about 10 rows, plus one
 // per mention, and sends up to 20 tells.
 const RevokeBatch = 20
 

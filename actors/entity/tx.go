@@ -165,6 +165,13 @@ func (tx *Tx) chargeWrite() {
 	}
 }
 
+// HalfSpent reports whether the Step has used over half of its reads, writes or tells. A job whose items vary in cost can
+// continue until then.
+func (tx *Tx) HalfSpent() bool {
+	writes := max(len(tx.order)+len(tx.rangeDeletes)+len(tx.index), len(tx.logged))
+	return tx.budget < StepReads.Of(tx.policy)/2 || writes > StepWrites.Of(tx.policy)/2 || len(tx.tells) > StepTells.Of(tx.policy)/2
+}
+
 // Emit appends an event to the entity's log and returns its seq. It runs the After hooks at
 // once. The current audience receives the event when it is durable.
 func (tx *Tx) Emit(body proto.Message) uint64 {

@@ -1,6 +1,8 @@
 package accounts
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/conversation"
@@ -12,6 +14,9 @@ import (
 // messagesBatch is the number of events that one Step scans for an erased user's messages. It fits
 // within the lowest Step limits that a policy can set.
 const messagesBatch = 1000
+
+// maxRevoked limits the messages that one Step revokes, to about 3 ms of work.
+const maxRevoked = 256
 
 // forget runs on each conversation that may store data about an erased user. Other features' hooks have
 // already ended the user's membership.
@@ -58,12 +63,18 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 	return &pb.ForgetMessagesResponse{}, nil
 }
 
-// revoke revokes a member's messages in a range, and returns the last seq processed.
+// revoke revokes a member's messages in a range, and returns the last seq processed. Most messages cost far less than
+// RevokeBatch assumes, so it goes on while the Step has room.
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
 	unsigned, through := unsignedPostsBy(tx, req.Member, req.From, through)
-	theirs, through := tx.MessagesBy(req.Member, req.From, through, conversation.RevokeBatch-len(unsigned))
+	theirs, through := tx.MessagesBy(req.Member, req.From, through, maxRevoked-len(unsigned))
 	theirs = append(theirs, unsigned...)
-	for _, seq := range theirs {
+	slices.Sort(theirs)
+	tx.PrefetchMessages(theirs)
+	for i, seq := range theirs {
+		if i >= conversation.RevokeBatch && tx.HalfSpent() {
+			return min(through, seq-1)
+		}
 		if !req.OnlyRestricted || conversation.IsRestrictedPost(tx, seq) {
 			conversation.RevokeAsServer(tx, seq)
 		}
@@ -74,7 +85,7 @@ func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64
 // unsignedPostsBy is like View.MessagesBy, for unsigned channel posts. It uses at most half of a batch.
 func unsignedPostsBy(tx *entity.Tx, author uint32, from, through uint64) (seqs []uint64, reached uint64) {
 	for key, post := range conversation.UnsignedPosts.ScanRange(tx, pb.UnsignedPostKey{Seq: from}, pb.UnsignedPostKey{Seq: through + 1}) {
-		if len(seqs) == conversation.RevokeBatch/2 || key.Seq >= from+messagesBatch/2 {
+		if len(seqs) == maxRevoked/2 || key.Seq >= from+messagesBatch/2 {
 			return seqs, key.Seq - 1
 		}
 		if post.Author == author {
