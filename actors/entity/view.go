@@ -106,6 +106,11 @@ func (v *View) Online() bool {
 	return v.query != nil && v.query.Online != nil && v.query.Online(v.ref)
 }
 
+// Supports reports whether every node of the cluster has the methods of a contract. Only queries may call it.
+func (v *View) Supports(contract uint32) bool {
+	return v.query.Contract == 0 || v.query.Contract >= contract
+}
+
 // DirectNumber returns the number of the direct conversation of two users.
 func (v *View) DirectNumber(a, b string) uint64 { return v.reg.secret.DirectNumber(v.ref.Tenant, a, b) }
 

@@ -3457,8 +3457,11 @@ type MemberIdsRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // As in Members: the cursor of the last user number that was read.
 	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // Defaults to the policy's page size.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Members whose user numbers are at most `among_through` are returned only if they are in `among`, which is sorted.
+	Among         []uint64 `protobuf:"fixed64,4,rep,packed,name=among,proto3" json:"among,omitempty"`
+	AmongThrough  uint64   `protobuf:"varint,5,opt,name=among_through,json=amongThrough,proto3" json:"among_through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MemberIdsRequest) Reset() {
@@ -3508,6 +3511,20 @@ func (x *MemberIdsRequest) GetCursor() string {
 func (x *MemberIdsRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
+	}
+	return 0
+}
+
+func (x *MemberIdsRequest) GetAmong() []uint64 {
+	if x != nil {
+		return x.Among
+	}
+	return nil
+}
+
+func (x *MemberIdsRequest) GetAmongThrough() uint64 {
+	if x != nil {
+		return x.AmongThrough
 	}
 	return 0
 }
@@ -5425,11 +5442,13 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x12\n" +
-	"\x10DissolveResponse\"i\n" +
+	"\x10DissolveResponse\"\xa4\x01\n" +
 	"\x10MemberIdsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"F\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x14\n" +
+	"\x05among\x18\x04 \x03(\x06R\x05among\x12#\n" +
+	"\ramong_through\x18\x05 \x01(\x04R\famongThrough\"F\n" +
 	"\x11MemberIdsResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"_\n" +

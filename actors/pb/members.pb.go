@@ -74,9 +74,10 @@ func (x *SearchMemberDirectoryRequest) GetCursor() string {
 }
 
 type SearchMemberDirectoryResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Up to 50 users.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page. Each page scans about 1,000 accounts and may have no matches.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	People []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Up to 50 users.
+	// Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty.
+	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,9 +246,10 @@ const file_actors_feature_platform_directory_members_proto_rawDesc = "" +
 	"\x05words\x18\x02 \x01(\tR\x05words\x12\x14\n" +
 	"\x05minor\x18\x03 \x01(\bR\x05minor\".\n" +
 	"\x13MatchMemberResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId2\xd3\x01\n" +
-	"\x0fMemberDirectory\x12g\n" +
-	"\x06Search\x12%.kith.v1.SearchMemberDirectoryRequest\x1a&.kith.v1.SearchMemberDirectoryResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xa8\x01\x01\x90\x02\x01\x12W\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId2\xd6\x01\n" +
+	"\x0fMemberDirectory\x12j\n" +
+	"\x06Search\x12%.kith.v1.SearchMemberDirectoryRequest\x1a&.kith.v1.SearchMemberDirectoryResponse\"\x11\x8a\xb5\x18\n" +
+	"\b\x01@\x01\xa8\x01\x01\xb0\x01\x01\x90\x02\x01\x12W\n" +
 	"\x05Match\x12\x1b.kith.v1.MatchMemberRequest\x1a\x1c.kith.v1.MatchMemberResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (

@@ -844,9 +844,10 @@ func (x *SearchMembersRequest) GetCursor() string {
 }
 
 type SearchMembersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page. Each page scans up to 1,000 names and may have no matches.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	People []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Up to 25 members.
+	// Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty.
+	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1989,13 +1990,13 @@ const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\x05since\x18\x02 \x01(\x03R\x05since:g\x9a\xb5\x18c\b\xb0\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01X\x01\"\xc0\x01\n" +
 	"\x11FrequentForgotten\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\x7f\x9a\xb5\x18{\b\xb1\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\xa2\b\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\x7f\x9a\xb5\x18{\b\xb1\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\xa5\b\n" +
 	"\x06Search\x12^\n" +
 	"\bMessages\x12\x1e.kith.v1.SearchMessagesRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01\xa8\x01\x01\xb0\x01\x01\x90\x02\x01\x12k\n" +
 	"\x06Within\x12\x1c.kith.v1.SearchWithinRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\"\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\xa8\x01\x01\xb0\x01\x01\x90\x02\x01\x12Z\n" +
-	"\x05Names\x12\x1b.kith.v1.SearchNamesRequest\x1a\x1c.kith.v1.SearchNamesResponse\"\x16\x8a\xb5\x18\x0f\b\x01@\x01\x9a\x01\x05words\xa8\x01\x01\x90\x02\x01\x12U\n" +
-	"\aMembers\x12\x1d.kith.v1.SearchMembersRequest\x1a\x1e.kith.v1.SearchMembersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
+	"\x05Names\x12\x1b.kith.v1.SearchNamesRequest\x1a\x1c.kith.v1.SearchNamesResponse\"\x16\x8a\xb5\x18\x0f\b\x01@\x01\x9a\x01\x05words\xa8\x01\x01\x90\x02\x01\x12X\n" +
+	"\aMembers\x12\x1d.kith.v1.SearchMembersRequest\x1a\x1e.kith.v1.SearchMembersResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xb0\x01\x01\x90\x02\x01\x12L\n" +
 	"\bFrequent\x12\x18.kith.v1.FrequentRequest\x1a\x19.kith.v1.FrequentResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\vSetFrequent\x12\x1b.kith.v1.SetFrequentRequest\x1a\x1c.kith.v1.SetFrequentResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12`\n" +
 	"\x0eForgetFrequent\x12\x1e.kith.v1.ForgetFrequentRequest\x1a\x1f.kith.v1.ForgetFrequentResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xe0\x01\x01\x12_\n" +

@@ -65,6 +65,8 @@ func rejectIfErased(v entity.Viewer, req proto.Message) error {
 		return nil
 	case *pb.UseFileRequest, *pb.ShareOwnFileRequest: // Other users' messages can keep the user's files.
 		return nil
+	case *pb.ReindexNameRequest: // It removes the user from the name index.
+		return nil
 	case *pb.ForgetRelationRequest: // Rejecting it would make two erased users exchange this request forever.
 		return nil
 	}

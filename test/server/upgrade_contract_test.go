@@ -45,6 +45,12 @@ func TestClusterUpgrade_GatesSecondContract(t *testing.T) {
 	if epoch := b.syncAs(t, "ann", "").Epoch; epoch != "" {
 		t.Errorf("the epoch is %q, although the old node would reject it", epoch)
 	}
+	b.MustCall(t, "ann", "Profiles.Change", `{"first_name":"Annabel"}`, &struct{}{})
+	var found struct{ People []struct{} }
+	b.MustCall(t, "ann", "Search.Members", fmt.Sprintf(`{"conversation_id":%s,"words":"annab"}`, chat), &found)
+	if waits := a.hasWaitingTell(t, "NameIndex.Update"); !waits || len(found.People) != 1 {
+		t.Errorf("a new name finds %d members, and its update of the index waits = %t; want 1 and true", len(found.People), waits)
+	}
 	b.MustCall(t, "ann", "Groups.Dissolve", request, &struct{}{})
 	a.AwaitSettled()
 	if !a.hasWaitingTell(t, "Messages.PurgePage") {

@@ -91,10 +91,15 @@ func (p *printer) tellOutcome(out entity.Outcome) {
 
 // tell prints a tell. Scripts omit directory updates, which follow the creation of every user and group.
 func (p *printer) tell(t *entity.Tell) {
-	if _, isUpdate := t.Call.Req.(*pb.UpdateBucketRequest); p.brief || isUpdate && p.users != nil {
+	if _, isUpdate := t.Call.Req.(*pb.UpdateBucketRequest); p.brief || isUpdate && p.users != nil || p.omits(t.Method()) {
 		return
 	}
 	p.line("tell %s %s%s", p.ref(t.Call.To), t.Call.Method.Name, p.fields(t.Call.Req))
+}
+
+// omits reports whether a method maintains the name index in a script. That follows every change of a profile.
+func (p *printer) omits(method string) bool {
+	return p.users != nil && strings.HasPrefix(method, "NameIndex.")
 }
 
 // reply prints a reply, with each item of its lists on its own line.

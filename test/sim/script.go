@@ -308,7 +308,9 @@ func (s *Server) fireTimers() error {
 		if d.Method() == "" {
 			continue
 		}
-		s.print.line("timer %s %s", s.print.ref(d.Ref), d.Method())
+		if !s.print.omits(d.Method()) {
+			s.print.line("timer %s %s", s.print.ref(d.Ref), d.Method())
+		}
 		s.tells = append(s.tells, out.Tells...)
 		s.print.tellOutcome(out)
 		if err := s.deliver(); err != nil {
@@ -562,7 +564,9 @@ func (s *Server) step(method string, ref entity.Ref, step func(*entity.Memory) e
 			s.limited.update(out.Events)
 			return out, err
 		}
-		s.print.asks(out.Asks)
+		if !s.print.omits(method) {
+			s.print.asks(out.Asks)
+		}
 		if q := out.Asks[0]; q.Reservation != nil {
 			if err := s.reserve(q); err != nil {
 				return out, err

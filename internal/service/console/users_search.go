@@ -10,8 +10,8 @@ import (
 	"kith.example/actors/user"
 )
 
-// Names have no index, so a search scans the users, one page at a time. It ignores the member directory and privacy
-// settings. The audit log never gets the query, because its entries outlive an erased user.
+// A search also matches inside words, which the name index cannot, so it scans the users, one page at a time. It ignores
+// the member directory and privacy settings. The audit log never gets the query, because its entries outlive an erased user.
 
 // A UsersRequest is the body of POST /admin/users. The response is a Page of Users.
 type UsersRequest struct {

@@ -81,7 +81,7 @@ type SearchMemberDirectoryResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Up to 50 users.
 	People []*PersonItem `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	// Empty on the last page. Each page scans about 1,000 accounts and may have no matches.
+	// Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty.
 	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

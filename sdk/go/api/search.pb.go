@@ -873,9 +873,10 @@ func (x *SearchMembersRequest) GetCursor() string {
 }
 
 type SearchMembersResponse struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	People []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	// Empty on the last page. Each page scans up to 1,000 names and may have no matches.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 25 members.
+	People []*PersonItem `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	// Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty.
 	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

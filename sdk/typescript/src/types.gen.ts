@@ -12944,8 +12944,9 @@ export interface SearchMembersRequest {
 }
 
 export interface SearchMembersResponse {
+  /** Up to 25 members. */
   people?: PersonItem[];
-  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
+  /** Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty. */
   cursor?: string;
 }
 
@@ -14628,7 +14629,7 @@ export interface SearchMemberDirectoryRequest {
 export interface SearchMemberDirectoryResponse {
   /** Up to 50 users. */
   people?: PersonItem[];
-  /** Empty on the last page. Each page scans about 1,000 accounts and may have no matches. */
+  /** Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty. */
   cursor?: string;
 }
 

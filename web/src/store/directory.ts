@@ -4,8 +4,8 @@ import { signal } from '@preact/signals';
 import { call, type KithError } from '../api/socket.ts';
 import { replacePeople } from './state.ts';
 
-/** A search stops after this many matches, or pages of about 1,000 accounts. */
-const enough = { people: 20, pages: 20 };
+/** A search stops after this many matches. The first page has them, unless the server is still building its index. */
+const enough = 20;
 
 /** hasDirectory is false if the last search found that the server has no member directory. */
 export const hasDirectory = signal(true);
@@ -17,7 +17,7 @@ export const hasDirectory = signal(true);
 export async function searchDirectory(words: string, isStale = () => false): Promise<string[]> {
   const ids: string[] = [];
   try {
-    for (let cursor = '', pages = 0; pages < enough.pages && ids.length < enough.people && !isStale(); pages++) {
+    for (let cursor = ''; ids.length < enough && !isStale();) {
       const page = await call('MemberDirectory.Search', { words, cursor });
       hasDirectory.value = true;
       replacePeople(page.people);

@@ -66,17 +66,41 @@ func memberIDs(v *entity.View, req *pb.MemberIdsRequest) (*pb.MemberIdsResponse,
 		limit = int(req.Limit)
 	}
 	resp := &pb.MemberIdsResponse{}
-	for user := range listed(v, me, false, last) {
-		if len(resp.UserIds) == limit {
-			resp.Cursor = entity.Cursor(last)
-			break
+	v.Unlimited(func() { // The request's limit and candidates limit the reads.
+		for user := range listedAmong(v, me, req, last) {
+			if len(resp.UserIds) == limit {
+				resp.Cursor = entity.Cursor(last)
+				break
+			}
+			m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
+			last = user
+			resp.UserIds = append(resp.UserIds, m.GetUserId())
 		}
-		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
-		last = user
-		resp.UserIds = append(resp.UserIds, m.GetUserId())
-	}
+	})
 	resp.UserIds = withoutHiddenMinors(v, me, resp.UserIds)
 	return resp, nil
+}
+
+// membersPerLookup is the number of members that can be scanned in the time of one lookup.
+const membersPerLookup = 8
+
+// listedAmong is like listed, but applies the filter in req. It looks up few candidates, and scans for many.
+func listedAmong(v *entity.View, me *pb.Member, req *pb.MemberIdsRequest, after uint64) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		if !conversation.HidesMembers(v) && len(req.Among)*membersPerLookup < int(conversation.Of(v).Members) {
+			for _, user := range req.Among {
+				if user > after && conversation.CurrentMembers.Has(v, pb.CurrentMemberKey{User: user}) && !yield(user) {
+					return
+				}
+			}
+			after = max(after, req.AmongThrough)
+		}
+		for user := range listed(v, me, false, after) {
+			if _, is := slices.BinarySearch(req.Among, user); (is || user > req.AmongThrough) && !yield(user) {
+				return
+			}
+		}
+	}
 }
 
 // listed yields the user numbers of the members that the caller may list, starting after the given number.

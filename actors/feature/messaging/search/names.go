@@ -14,8 +14,7 @@ import (
 	"kith.example/actors/user"
 )
 
-// Names are not indexed. Each is read from its entity at search time, so a user can never be found by a
-// former name.
+// Search.Names covers only the caller's own chats and contacts, so it needs no index. Each name is read from its entity.
 
 const (
 	// pageNames limits the names scanned per page, to about 20 ms of work.
@@ -94,8 +93,7 @@ func namesPerPage(v *entity.View) int {
 }
 
 // candidatesAfter returns one page of the caller's dialogs, contacts and friends, without duplicates. next
-// is the last entry scanned, or nil at the end. Names have no global index, because it would let anyone enumerate
-// users.
+// is the last entry scanned, or nil at the end.
 func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, next *nameCandidate) {
 	left := namesPerPage(v)
 	take := func(k nameCandidate, wanted bool) bool {
@@ -194,47 +192,4 @@ func title(v *entity.View, _ *pb.SearchTitleRequest) (*pb.FoundConversation, err
 		return &pb.FoundConversation{}, nil // Do not reveal a page's follower count.
 	}
 	return &pb.FoundConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members}, nil
-}
-
-// members searches only the users that Groups.Members would list for the caller.
-func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersResponse, error) {
-	if err := user.RequireSelf(v); err != nil {
-		return nil, err
-	}
-	words, err := parseName(req.Words, false)
-	if err != nil {
-		return nil, err
-	}
-	list, err := entity.Ask[*pb.MemberIdsResponse](v, &pb.MemberIdsRequest{
-		ConversationId: req.ConversationId,
-		Cursor:         req.Cursor,
-		Limit:          uint32(namesPerPage(v)),
-	})
-	if err != nil {
-		return nil, err
-	}
-	cards := func(ids []string) []entity.Answer[*pb.PersonItem] {
-		who := make([]user.CardQuery, len(ids))
-		for i, id := range ids {
-			who[i] = user.CardQuery{UserID: id, Via: req.ConversationId}
-		}
-		return user.Cards(v, who)
-	}
-	chunks := slices.Chunk(list.UserIds, maxNamed/2)
-	entity.Prefetch(v, chunks, len(list.UserIds), func(ids []string) { cards(ids) })
-	resp := &pb.SearchMembersResponse{Cursor: list.Cursor}
-	last := ""
-	for ids := range chunks {
-		if len(resp.People) >= maxNamed/2 {
-			resp.Cursor = entity.Cursor(v.Person(last).Number)
-			break
-		}
-		for _, card := range cards(ids) {
-			if nameMatches(card.Reply, words) {
-				resp.People = append(resp.People, card.Reply)
-			}
-		}
-		last = ids[len(ids)-1]
-	}
-	return resp, nil
 }

@@ -2,7 +2,7 @@
 //
 // Each of these entities tells one bucket when it is created and deleted. A bucket stores only numbers and
 // creation times, so names are never copied. directory.go maintains the buckets, lists.go reads them,
-// members.go searches the users by name, and quotas.go reserves places.
+// members.go searches the users by name, names.go maintains the index of names, and quotas.go reserves places.
 package directory
 
 import (
@@ -16,7 +16,7 @@ import (
 	"kith.example/actors/user"
 )
 
-// Feature registers the TenantDirectory and MemberDirectory services, the List methods and their hooks.
+// Feature registers the TenantDirectory, MemberDirectory and NameIndex services, the List methods and their hooks.
 var Feature = entity.Feature{Name: "directory", Parts: []entity.Part{
 	entity.After(onUserCreated),
 	entity.After(onAccountErased),
@@ -38,6 +38,14 @@ var Feature = entity.Feature{Name: "directory", Parts: []entity.Part{
 
 	entity.Query(searchMembers),
 	entity.Query(matchMember),
+
+	entity.After(onProfileChanged),
+	entity.Backfill(pb.Kind_USER, backfillName),
+	entity.Command(updateNameIndex),
+	entity.Command(buildNameIndex),
+	entity.Command(reindexName),
+	entity.Query(findInNameIndex),
+	entity.Verify(pb.Kind_NAME, verifyNameIndex),
 
 	entity.Command(reserve),
 	entity.Command(settle),
@@ -62,12 +70,16 @@ func onUserCreated(tx *entity.Tx, _ *pb.UserCreated) error {
 	if createdAt(tx) == 0 {
 		return nil
 	}
+	indexName(tx)
 	return add(tx, users)
 }
 
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if createdAt(tx) != 0 {
 		remove(tx, users)
+	}
+	if user.Profiles.Has(tx) {
+		unindexName(tx)
 	}
 	return nil
 }
@@ -191,6 +203,9 @@ func update(tx *entity.Tx, req *pb.UpdateBucketRequest) (*pb.UpdateBucketRespons
 	case !req.Remove && !listed:
 		items.Put(tx, key, &pb.DirectoryItem{})
 		sum.Count++
+		if req.List == users && sum.Count == 1 { // Build the index while the tenant is small.
+			tellNameIndex(tx, &pb.UpdateNameIndexRequest{})
+		}
 	default:
 		return &pb.UpdateBucketResponse{}, nil
 	}

@@ -11,14 +11,16 @@ import (
 	"kith.example/actors/user"
 )
 
-// The member directory has no index of its own. Each user's entity matches its current name and checks its own privacy
-// rules, so opting out, a new name and erasure take effect at once.
+// The name index only supplies candidates. Each user's entity matches its current name and checks its own privacy
+// rules, so opting out and erasure take effect at once, and a former name never matches.
 
 const (
-	// scannedPerBucket limits a page to about 1,000 accounts, or 20 ms of work.
-	scannedPerBucket = 64
 	// maxMatches limits the results of a page.
 	maxMatches = 50
+	// firstChecked is the number of candidates in the first round of a search. It fills a page unless many are hidden.
+	firstChecked = 64
+	// maxChecked limits the candidates of a page, to about 20 ms of work.
+	maxChecked = 1024
 	// cursorPurpose seals cursors, because the last scanned account may be hidden from the caller.
 	cursorPurpose = "member directory cursor"
 )
@@ -28,36 +30,69 @@ func searchMembers(v *entity.View, req *pb.SearchMemberDirectoryRequest) (*pb.Se
 	if err != nil {
 		return nil, err
 	}
-	accounts, more, err := scanUsers(v, after)
+	s := memberSearch{View: v, words: req.Words, minor: user.IsMinor(v), after: after}
+	limit := min(maxChecked, entity.QueryAsks.Of(v)/3)
+	first := min(firstChecked, limit/2)
+	err = s.round(first)
+	if err == nil && s.after != nil && len(s.found) < maxMatches {
+		err = s.round(limit - first)
+	}
 	if err != nil {
 		return nil, err
 	}
-	minor := user.IsMinor(v)
-	matches := entity.Each(v, accounts, func(at *pb.DirectoryPosition) string {
-		return entity.AskOptional[*pb.MatchMemberResponse](v, &pb.MatchMemberRequest{User: at.Number, Words: req.Words, Minor: minor}).GetUserId()
-	})
-	var found []user.CardQuery
-	for i, id := range matches {
-		if len(found) == maxMatches {
-			accounts = accounts[:i]
-			more = true
-			break
-		}
-		if id != "" && !user.HasBlocked(v, v.Person(id)) {
-			found = append(found, user.CardQuery{UserID: id})
-		}
-	}
 	resp := &pb.SearchMemberDirectoryResponse{}
-	for _, card := range user.Cards(v, found) {
+	for _, card := range user.Cards(v, s.found) {
 		if card.Err == nil && !card.Reply.Gone {
 			resp.People = append(resp.People, card.Reply)
 		}
 	}
-	if more {
-		last := accounts[len(accounts)-1]
-		resp.Cursor = entity.SealID(v, cursorPurpose, last.Number, uint64(last.CreatedAt))
+	switch {
+	case s.after == nil:
+	case s.indexed && len(s.found) < maxMatches:
+		resp.Cursor = user.SealNameCursor(v, req.Words, s.after)
+	default:
+		resp.Cursor = entity.SealID(v, cursorPurpose, s.after.Number, uint64(s.after.CreatedAt))
 	}
 	return resp, nil
+}
+
+// A memberSearch holds the state of one page.
+type memberSearch struct {
+	*entity.View
+	words   string
+	minor   bool                  // the caller is a minor
+	after   *pb.DirectoryPosition // the last account searched; nil before the first and after the last
+	indexed bool                  // the index was used
+	found   []user.CardQuery
+}
+
+// round checks up to limit candidates, and adds those who match until the page is full.
+func (s *memberSearch) round(limit int) error {
+	next := user.FindByName(s.View, &pb.FindInNameIndexRequest{List: directoryList, Words: s.words, After: s.after, Limit: uint32(limit)})
+	s.indexed = s.indexed || next != nil
+	if next == nil {
+		var err error
+		if next, err = scanUsers(s.View, s.after, limit); err != nil {
+			return err
+		}
+	}
+	entity.Prefetch(s.View, slices.Values(next.Candidates), limit, func(at *pb.DirectoryPosition) { s.match(at) })
+	for _, at := range next.Candidates {
+		if id := s.match(at); id != "" && !user.HasBlocked(s.View, s.Person(id)) {
+			s.found = append(s.found, user.CardQuery{UserID: id})
+		}
+		if len(s.found) == maxMatches { // A full page always has a cursor, because the next candidate may be hidden.
+			s.after = at
+			return nil
+		}
+	}
+	s.after = next.Reached
+	return nil
+}
+
+// match returns the ID of a candidate whom the caller finds, or "".
+func (s *memberSearch) match(at *pb.DirectoryPosition) string {
+	return entity.AskOptional[*pb.MatchMemberResponse](s.View, &pb.MatchMemberRequest{User: at.Number, Words: s.words, Minor: s.minor}).GetUserId()
 }
 
 // validateSearch checks the caller and the request, and returns the cursor's position, or nil for the first page.
@@ -73,6 +108,9 @@ func validateSearch(v *entity.View, req *pb.SearchMemberDirectoryRequest) (*pb.D
 	if _, err := parseName(req.Words); err != nil || req.Cursor == "" {
 		return nil, err
 	}
+	if after := user.UnsealNameCursor(v, req.Words, req.Cursor); after != nil {
+		return after, nil
+	}
 	number, createdAt := entity.UnsealID(v, cursorPurpose, req.Cursor)
 	if number == 0 {
 		return nil, entity.ErrInvalidCursor
@@ -84,23 +122,23 @@ func parseName(words string) (*text.Query, error) {
 	return text.ParseQuery(words, text.MatchOptions{Prefix: true})
 }
 
-// scanUsers returns the next accounts in order, and whether there may be more. Unlike readPage, it reads only a share of
-// the page from each bucket, and ends the page where the first full bucket ends.
-func scanUsers(v *entity.View, after *pb.DirectoryPosition) (accounts []*pb.DirectoryPosition, more bool, _ error) {
-	limit := min(scannedPerBucket, entity.QueryAsks.Of(v)/3/buckets)
-	all, err := readBuckets(v, after, uint32(limit), users)
+// scanUsers stands in for the index until it is built: every account is a candidate. Unlike readPage, it reads only a
+// share of limit from each bucket, and ends where the first full bucket ends.
+func scanUsers(v *entity.View, after *pb.DirectoryPosition, limit int) (*pb.FindInNameIndexResponse, error) {
+	share := limit / buckets
+	all, err := readBuckets(v, after, uint32(share), users)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	accounts = slices.SortedFunc(slices.Values(all[0].Items), comparePositions)
+	accounts := slices.SortedFunc(slices.Values(all[0].Items), comparePositions)
 	var taken [buckets]int
 	for i, at := range accounts {
 		taken[at.Number%buckets]++
-		if taken[at.Number%buckets] == limit {
-			return accounts[:i+1], true, nil
+		if taken[at.Number%buckets] == share {
+			return &pb.FindInNameIndexResponse{Candidates: accounts[:i+1], Reached: at}, nil
 		}
 	}
-	return accounts, false, nil
+	return &pb.FindInNameIndexResponse{Candidates: accounts}, nil
 }
 
 // matchMember runs on a listed user. It ignores the username, which may be hidden from the caller.

@@ -60,13 +60,10 @@ export async function seek(conversation_id: number, name: string): Promise<strin
   return (found.members ?? []).map((m) => m.user_id!);
 }
 
-/** Maximum number of Search.Members pages per query. Each scans up to 1,000 members. */
-const maxSearchPages = 10;
-
 /** search passes matching members to `add`, until it has found enough or is aborted. */
 async function search(conversation_id: number, words: string, add: (ids: string[]) => void, signal: AbortSignal) {
   let cursor: string | undefined;
-  for (let n = 0, found = 0; n < maxSearchPages && found < shown && !signal.aborted; n++) {
+  for (let found = 0; found < shown && !signal.aborted;) {
     const { people = [], cursor: next } = await call('Search.Members', { conversation_id, words, cursor });
     replacePeople(people);
     add(people.map((p) => p.user_id!));
