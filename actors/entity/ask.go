@@ -112,6 +112,7 @@ type PendingAsk struct {
 	unlimited   bool   // made inside View.Unlimited
 	answered    bool
 	unavailable bool // see requireAvailable
+	volatile    bool // see View.MarkVolatile
 	reply       proto.Message
 	err         *Error
 }
@@ -191,7 +192,9 @@ func (v *View) answerLocally(q *PendingAsk) {
 		read = &queryCache{Reader: v.reader()}
 	}
 	asked := &View{ref: q.To, caller: q.Caller, now: v.now, policy: v.policy, reg: v.reg, rows: read, budget: StepReads.Of(v.policy), query: v.query}
+	marks := v.query.volatileMarks
 	reply, err := answer(q.Method, asked, q.Req)
+	q.volatile = v.query.volatileMarks != marks
 	v.query.cache(q.To, read)
 	q.Answer(reply, Public(err))
 }

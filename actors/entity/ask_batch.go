@@ -100,7 +100,7 @@ func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
 	if q.err != nil {
 		return &pb.PeerAnswer{Error: q.err.Proto()}
 	}
-	return &pb.PeerAnswer{Reply: mustMarshal(q.reply), NilReply: !q.reply.ProtoReflect().IsValid()}
+	return &pb.PeerAnswer{Reply: mustMarshal(q.reply), NilReply: !q.reply.ProtoReflect().IsValid(), IsVolatile: q.volatile}
 }
 
 func isUnavailable(a *pb.PeerAnswer) bool { return a.Error.GetReason() == ErrClusterUnreachable.Reason }
@@ -239,6 +239,7 @@ func (b *Batch) decode() (spent int) {
 
 func (q *PendingAsk) decodeAnswer(a *pb.PeerAnswer) {
 	q.unavailable = isUnavailable(a)
+	q.volatile = a.IsVolatile
 	if a.Error != nil || a.NilReply {
 		q.Answer(q.Method.reply.Zero().Interface(), ErrorFromProto(a.Error))
 		return

@@ -99,6 +99,7 @@ func (v *View) eventTime(seq uint64, at int64) int64 {
 	if at <= now {
 		return min(now, v.correctedTime(at))
 	}
+	v.MarkVolatile() // The result follows the clock.
 	if past, ok := clockCorrections.Get(v); ok && seq <= past.Through {
 		return min(now, past.At)
 	}

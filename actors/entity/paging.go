@@ -3,6 +3,7 @@ package entity
 import (
 	"bytes"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -102,4 +103,17 @@ func TakePage[K any, M proto.Message](rows iter.Seq2[K, M], limit int, number fu
 		page = append(page, row)
 	}
 	return page, ""
+}
+
+// KeepFirst inserts item into the sorted slice first, and returns its first limit items. Adding all items of a long
+// list this way is much faster than sorting the list. limit must be positive.
+func KeepFirst[T any](first []T, limit int, item T, order func(a, b T) int) []T {
+	if len(first) == limit {
+		if order(item, first[limit-1]) >= 0 {
+			return first
+		}
+		first = first[:limit-1]
+	}
+	i, _ := slices.BinarySearchFunc(first, item, order)
+	return slices.Insert(first, i, item)
 }

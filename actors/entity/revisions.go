@@ -145,16 +145,33 @@ type ChangeQuery struct {
 //
 // Do not let clients observe whether an answer is zero, because the write may be hidden from them.
 func AskChanged[Resp proto.Message](v *View, c ChangeQuery) (now Revisions, answer func(Ref) Answer[Resp]) {
+	now, ask := v.askChanged(c)
+	return now, func(ref Ref) Answer[Resp] { return answerOf[Resp](ask(ref).requireAvailable()) }
+}
+
+// askChanged is AskChanged with untyped answers, which may be unavailable.
+func (v *View) askChanged(c ChangeQuery) (now Revisions, answer func(Ref) *PendingAsk) {
 	if v.reg.stores != nil {
 		now, asks := v.exchangeChanges(c)
-		return now, func(ref Ref) Answer[Resp] { return answerOf[Resp](asks[ref].requireAvailable()) }
+		return now, func(ref Ref) *PendingAsk { return asks[ref] }
 	}
-	return SameRevision(v.revision()), func(ref Ref) Answer[Resp] {
+	return SameRevision(v.revision()), func(ref Ref) *PendingAsk {
 		if v.unchangedSince(ref, c.Since(ref)) {
-			return Answer[Resp]{}
+			return &PendingAsk{}
 		}
-		return answerOf[Resp](v.askAndWait(c.Request(ref)))
+		return v.askAndWait(c.Request(ref))
 	}
+}
+
+// KnownUnchanged reports whether an entity is in v's store, and is known to be unwritten since a revision of that
+// store. It reads no rows. Only queries may call it. As with AskChanged, clients must not observe the result.
+func KnownUnchanged(v *View, ref Ref, since uint64) bool {
+	return v.sharesStore(ref) && v.unchangedSince(ref, since)
+}
+
+func (v *View) sharesStore(ref Ref) bool {
+	stores := v.reg.stores
+	return stores == nil || stores.StoreOf(ref.Shard()) == stores.StoreOf(v.ref.Shard())
 }
 
 // exchangeChanges implements AskChanged for several stores.
@@ -169,6 +186,7 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 		}
 	}
 	asks = map[Ref]*PendingAsk{}
+	unlimited := v.query.branch.unlimited != nil
 	v.Unlimited(func() { // The caller's loop reads the same rows again, and is charged for them.
 		for ref := range c.Refs {
 			b := batchOf[ref.Shard()]
@@ -176,6 +194,7 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 			if req := c.Request(ref); req != nil {
 				q := &PendingAsk{Method: v.reg.byReq[req.ProtoReflect().Descriptor().FullName()], To: ref, Caller: v.caller, Req: req, since: c.Since(ref)}
 				q.key = q.encodeCall()
+				q.unlimited = unlimited
 				q.unavailable = true // Until its answer arrives.
 				asks[ref] = q
 				b.asks = append(b.asks, []*PendingAsk{q})
@@ -190,7 +209,9 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 			batches = append(batches, b)
 		}
 	}
-	v.query.spendAsks(len(asks))
+	if !unlimited {
+		v.query.spendAsks(len(asks))
+	}
 	v.query.branch.asked = true
 	v.checkLoop()
 	v.exchange(batches)
@@ -205,14 +226,21 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 
 // revision returns the number of the last commit in the snapshot that v reads.
 func (v *View) revision() uint64 {
-	revision, _, err := ReadRevision(v.reader())
-	if err != nil {
-		panic(storageFault{err})
+	if v.query.revision == 0 {
+		revision, _, err := ReadRevision(v.reader())
+		if err != nil {
+			panic(storageFault{err})
+		}
+		v.query.revision = revision
 	}
-	return revision
+	return v.query.revision
 }
 
 // unchangedSince reports whether an entity of v's store is known to be unwritten since a nonzero revision.
 func (v *View) unchangedSince(ref Ref, since uint64) bool {
-	return since != 0 && v.query.LastWrite != nil && v.query.LastWrite(ref) <= since
+	q := v.query
+	if since == 0 || q.LastWrite == nil {
+		return false
+	}
+	return q.LastWriteBound != nil && q.LastWriteBound(ref) <= since || q.LastWrite(ref) <= since
 }

@@ -48,6 +48,11 @@ type Env struct {
 	// LastWrite, if set, returns an upper bound on the revision of an entity's last write, so that queries
 	// can skip unchanged entities.
 	LastWrite func(Ref) uint64
+	// LastWriteBound, if set, is a faster LastWrite whose bound can be much higher.
+	LastWriteBound func(Ref) uint64
+
+	// Results caches values that queries derive from many rows. If nil, each query computes them again.
+	Results ResultCache
 
 	// Watchdog, if set, is polled during a query, and can abort it by returning an error.
 	Watchdog interface{ Check() *Error }

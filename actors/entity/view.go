@@ -87,6 +87,9 @@ type queryState struct {
 	read map[Ref]*queryCache // cached rows of other entities
 	once map[any]any         // results memoized by Once
 
+	revision      uint64 // of the snapshot, or 0 until View.revision has read it
+	volatileMarks int    // number of calls to MarkVolatile
+
 	branch  branch          // the running branch
 	queue   *askQueue       // asks that wait for the next round trip, or nil
 	answers Answers         // asks sent to other stores; see enqueueOnce

@@ -259,6 +259,8 @@
 //     its commit. entity.AskChanged returns the latest revisions of all stores, and queries the
 //     entities that have changed. Compare a row only with Revisions.Of(its entity); see
 //     dialogs/sync.go.
+//   - A user can have more chats than a query may read or ask. To cover them all, use user.ListDialogs
+//     and entity.AskCached, which asks only the chats that have changed (see user/unread.go).
 //
 // Access control:
 //

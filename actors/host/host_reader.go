@@ -40,6 +40,7 @@ func Open(cfg Config) (r *Reader, err error) {
 	for range 2 * runtime.GOMAXPROCS(0) {
 		r.running.Go(func() { r.answer(ctx) })
 	}
+	r.running.Go(func() { r.results.expire(ctx) })
 	if r.indexer != nil {
 		r.running.Go(func() { r.index(ctx) })
 	}

@@ -3,20 +3,28 @@ package host
 import (
 	"cmp"
 	"sync"
+	"sync/atomic"
 
 	"kith.example/actors/entity"
 )
 
-// lastWrites tracks the revision of each entity's last write, so that a sync or a badge count can skip the chats that
-// have not changed. For an entity that it has forgotten, it returns an upper bound. A fixed table of shared slots would
-// be overwritten within minutes under load, and every sync would then read every chat.
+// lastWrites tracks the revision of each entity's last write, so that a query can skip the chats that have not changed.
+// For an entity that it has forgotten, it returns an upper bound.
 type lastWrites struct {
 	generationSize int // entities per generation of a stripe
 	stripes        [lastWriteStripes]lastWriteStripe
+
+	// slots holds the last write to any entity whose number selects the slot. It answers most checks without a lock, but
+	// cannot replace the stripes, because a busy server overwrites it within minutes. Each stripe's lock guards the writes
+	// to its slots.
+	slots   [lastWriteSlots]atomic.Uint64
+	started uint64 // the last commit before the node started
 }
 
 const (
 	lastWriteStripes = 64
+	// lastWriteSlots is a multiple of lastWriteStripes. The slots take 256 KiB, which fits into a core's cache.
+	lastWriteSlots = 1 << 15
 	// lastWriteBytes is the memory per tracked entity.
 	lastWriteBytes = 32
 	// lastWriteShare limits lastWrites to 1/lastWriteShare of Config.MaxLoadedBytes.
@@ -33,6 +41,7 @@ type lastWriteStripe struct {
 
 // init sets the last commit before the node started, and the memory limit in bytes.
 func (w *lastWrites) init(revision uint64, maxBytes int64) {
+	w.started = revision
 	w.generationSize = max(1, int(maxBytes/lastWriteBytes/lastWriteStripes/2))
 	for i := range w.stripes {
 		w.stripes[i] = lastWriteStripe{young: map[uint64]uint64{}, oldUntil: revision, forgotten: revision}
@@ -44,6 +53,9 @@ func (w *lastWrites) record(entityID, revision uint64) {
 	s := &w.stripes[entityID%lastWriteStripes]
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if slot := &w.slots[entityID%lastWriteSlots]; slot.Load() < revision {
+		slot.Store(revision)
+	}
 	s.young[entityID] = revision
 	if len(s.young) >= w.generationSize {
 		s.forgotten = s.oldUntil
@@ -58,4 +70,9 @@ func (w *lastWrites) last(ref entity.Ref) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return cmp.Or(s.young[ref.ID], s.old[ref.ID], s.forgotten)
+}
+
+// bound is like last, but faster and less exact.
+func (w *lastWrites) bound(ref entity.Ref) uint64 {
+	return max(w.slots[ref.ID%lastWriteSlots].Load(), w.started)
 }

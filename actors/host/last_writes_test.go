@@ -22,5 +22,8 @@ func TestLastWrites_IsExactUntilFullAndNeverTooLow(t *testing.T) {
 		if want := written[ref.ID]; large.last(ref) != want || small.last(ref) < want {
 			t.Fatalf("the last write was %d, but a large table returns %d, and a small one %d", want, large.last(ref), small.last(ref))
 		}
+		if got := small.bound(ref); got < written[ref.ID] {
+			t.Fatalf("bound = %d, want at least %d", got, written[ref.ID])
+		}
 	}
 }

@@ -60,9 +60,18 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 		}
 		read := r.beginRead(r.clusterView())
 		defer read.end()
-		out := read.registry.WithView(read.view, who, entity.Env{
-			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.lastWrites.last, Incarnation: r.incarnation(),
-		}, look)
+		env := entity.Env{
+			Now:            r.Now(),
+			SystemTime:     r.Clock.Now(),
+			Policy:         policy,
+			LastWrite:      r.lastWrites.last,
+			LastWriteBound: r.lastWrites.bound,
+			Incarnation:    r.incarnation(),
+		}
+		if read.Owns(who.Ref()) { // The node does not see the writes to other sets' users.
+			env.Results = &r.results
+		}
+		out := read.registry.WithView(read.view, who, env, look)
 		r.recordFaults("user view", &out)
 		done <- out.Err
 	})

@@ -38,6 +38,7 @@ type Replica struct {
 	heads          headCache
 	queue          fairQueue
 	lastWrites     lastWrites
+	results        resultCache
 	recipients     pendingRecipients
 	indexConsumer  *entity.Consumer // nil if no feature declares an index
 	indexer        *indexer         // nil if this node has no index
@@ -73,6 +74,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
 	r.lastWrites.init(revision, cfg.MaxLoadedBytes/lastWriteShare)
+	r.results.generationBytes = int(cfg.MaxLoadedBytes / resultShare)
 	r.published.Store(revision)
 	r.generation = entity.Generation(revision)
 	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "synchronized with time servers")

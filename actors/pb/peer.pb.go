@@ -390,7 +390,8 @@ type PeerAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reply         []byte                 `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"`
 	Error         *ErrorInfo             `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
-	NilReply      bool                   `protobuf:"varint,3,opt,name=nil_reply,json=nilReply,proto3" json:"nil_reply,omitempty"` // The handler returned nil rather than an empty reply.
+	NilReply      bool                   `protobuf:"varint,3,opt,name=nil_reply,json=nilReply,proto3" json:"nil_reply,omitempty"`       // The handler returned nil rather than an empty reply.
+	IsVolatile    bool                   `protobuf:"varint,4,opt,name=is_volatile,json=isVolatile,proto3" json:"is_volatile,omitempty"` // The reply can change without a write to the entity, so it must not be cached.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -442,6 +443,13 @@ func (x *PeerAnswer) GetError() *ErrorInfo {
 func (x *PeerAnswer) GetNilReply() bool {
 	if x != nil {
 		return x.NilReply
+	}
+	return false
+}
+
+func (x *PeerAnswer) GetIsVolatile() bool {
+	if x != nil {
+		return x.IsVolatile
 	}
 	return false
 }
@@ -856,12 +864,14 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\x05spent\x18\x02 \x01(\rR\x05spent\x12,\n" +
 	"\afailure\x18\x03 \x01(\v2\x12.kith.v1.ErrorInfoR\afailure\x12%\n" +
 	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x04R\brevision\"i\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\"\x8a\x01\n" +
 	"\n" +
 	"PeerAnswer\x12\x14\n" +
 	"\x05reply\x18\x01 \x01(\fR\x05reply\x12(\n" +
 	"\x05error\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\x05error\x12\x1b\n" +
-	"\tnil_reply\x18\x03 \x01(\bR\bnilReply\"\xc2\x03\n" +
+	"\tnil_reply\x18\x03 \x01(\bR\bnilReply\x12\x1f\n" +
+	"\vis_volatile\x18\x04 \x01(\bR\n" +
+	"isVolatile\"\xc2\x03\n" +
 	"\tPeerEvent\x12 \n" +
 	"\x02of\x18\x01 \x01(\v2\x10.kith.v1.PeerRefR\x02of\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x10\n" +

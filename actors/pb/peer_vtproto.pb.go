@@ -150,6 +150,7 @@ func (m *PeerAnswer) CloneVT() *PeerAnswer {
 	r := new(PeerAnswer)
 	r.Error = m.Error.CloneVT()
 	r.NilReply = m.NilReply
+	r.IsVolatile = m.IsVolatile
 	if rhs := m.Reply; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -663,6 +664,16 @@ func (m *PeerAnswer) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.IsVolatile {
+		i--
+		if m.IsVolatile {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
 	}
 	if m.NilReply {
 		i--
@@ -1229,6 +1240,9 @@ func (m *PeerAnswer) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.NilReply {
+		n += 2
+	}
+	if m.IsVolatile {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -2405,6 +2419,26 @@ func (m *PeerAnswer) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.NilReply = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field IsVolatile", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.IsVolatile = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1510,6 +1510,7 @@ func (x *SearchCost) GetComments() uint32 {
 type SearchThreadsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Vocabulary     bool                   `protobuf:"varint,2,opt,name=vocabulary,proto3" json:"vocabulary,omitempty"` // Also return the vocabulary, if the chat has one.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1551,10 +1552,19 @@ func (x *SearchThreadsRequest) GetConversationId() uint64 {
 	return 0
 }
 
+func (x *SearchThreadsRequest) GetVocabulary() bool {
+	if x != nil {
+		return x.Vocabulary
+	}
+	return false
+}
+
 type SearchThreadsResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Threads        uint32                 `protobuf:"varint,1,opt,name=threads,proto3" json:"threads,omitempty"`
 	MayHaveThreads bool                   `protobuf:"varint,2,opt,name=may_have_threads,json=mayHaveThreads,proto3" json:"may_have_threads,omitempty"` // False for a chat in which no thread was ever opened.
+	HasVocabulary  bool                   `protobuf:"varint,3,opt,name=has_vocabulary,json=hasVocabulary,proto3" json:"has_vocabulary,omitempty"`
+	Vocabulary     []byte                 `protobuf:"bytes,4,opt,name=vocabulary,proto3" json:"vocabulary,omitempty"` // The terms of all messages that the caller can read, each after one byte with its length.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1601,6 +1611,20 @@ func (x *SearchThreadsResponse) GetMayHaveThreads() bool {
 		return x.MayHaveThreads
 	}
 	return false
+}
+
+func (x *SearchThreadsResponse) GetHasVocabulary() bool {
+	if x != nil {
+		return x.HasVocabulary
+	}
+	return false
+}
+
+func (x *SearchThreadsResponse) GetVocabulary() []byte {
+	if x != nil {
+		return x.Vocabulary
+	}
+	return nil
 }
 
 type SearchTitleRequest struct {
@@ -1971,12 +1995,19 @@ const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\x06misses\x18\x02 \x01(\rR\x06misses\x12\x14\n" +
 	"\x05fresh\x18\x03 \x01(\rR\x05fresh\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\x12\x1a\n" +
-	"\bcomments\x18\x05 \x01(\rR\bcomments\"?\n" +
+	"\bcomments\x18\x05 \x01(\rR\bcomments\"_\n" +
 	"\x14SearchThreadsRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"[\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1e\n" +
+	"\n" +
+	"vocabulary\x18\x02 \x01(\bR\n" +
+	"vocabulary\"\xa2\x01\n" +
 	"\x15SearchThreadsResponse\x12\x18\n" +
 	"\athreads\x18\x01 \x01(\rR\athreads\x12(\n" +
-	"\x10may_have_threads\x18\x02 \x01(\bR\x0emayHaveThreads\"=\n" +
+	"\x10may_have_threads\x18\x02 \x01(\bR\x0emayHaveThreads\x12%\n" +
+	"\x0ehas_vocabulary\x18\x03 \x01(\bR\rhasVocabulary\x12\x1e\n" +
+	"\n" +
+	"vocabulary\x18\x04 \x01(\fR\n" +
+	"vocabulary\"=\n" +
 	"\x12SearchTitleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"]\n" +
 	"\x11RateDialogRequest\x12'\n" +

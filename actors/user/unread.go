@@ -1,9 +1,7 @@
 package user
 
 import (
-	"cmp"
-	"iter"
-	"slices"
+	"math"
 
 	"google.golang.org/protobuf/proto"
 
@@ -11,95 +9,54 @@ import (
 	"kith.example/actors/pb"
 )
 
-// spareUnreadReads is the part of a query's read budget that Refresh leaves for other rows.
-const spareUnreadReads = 100
-
-// UnreadCounts caches the unread count of each of a user's dialogs, including archived ones and
-// message requests, but excluding muted and hidden dialogs. The zero value is an empty cache.
-type UnreadCounts struct {
-	revisions entity.Revisions // when the counts were computed
-	dialogs   []dialogUnread   // sorted by conversation ID
+// A DialogSummary is a compact pb.DialogSummaryResponse. It is zero if the user is not a member, which lasts until the
+// conversation's tell has updated the dialog.
+type DialogSummary struct {
+	At       int64 // the time of the last message in Unix milliseconds, or 0
+	Unread   uint16
+	Mentions uint16
+	Deleted  bool // the user has deleted the chat, and has received no message since
+	Damaged  bool // the conversation cannot be read
 }
 
-type dialogUnread struct {
-	conversation uint64
-	unread       uint32
-}
-
-// Refresh returns the caller's current unread counts, along with the numbers of dialogs read and
-// conversations queried. It queries only conversations that have changed since t was computed. Like the
-// totals of Dialogs.List, it covers only as many dialogs as one query's budget allows.
-func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int) {
-	now.dialogs = make([]dialogUnread, 0, len(t.dialogs))
-	most := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareUnreadReads)
-	for key, d := range Dialogs.Scan(v, nil) {
-		if read == most {
-			break
-		}
-		read++
-		if d.Left || d.GetSettings().GetHidden() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli() {
-			continue
-		}
-		now.dialogs = append(now.dialogs, dialogUnread{conversation: key.Conversation})
+// Summaries returns a summary for each dialog of list that wanted selects. It asks only the conversations that have
+// changed since the node last did so for the caller. Stored totals would instead cost a write per member and message.
+func Summaries(v *entity.View, list DialogList, wanted func(*DialogRow) bool) entity.CachedAnswers[DialogSummary] {
+	name := "summaries"
+	if list.After != 0 {
+		name += entity.Cursor(list.After)
 	}
-	revisions, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{
-		Refs:  now.refs(v.Self().Tenant),
-		Since: t.countedAt,
-		Request: func(ref entity.Ref) proto.Message {
-			return &pb.DialogSummaryRequest{ConversationId: ref.ID, Count: true}
-		},
+	return entity.AskCached(v, entity.CachedQuery[*pb.DialogSummaryResponse, DialogSummary]{
+		Name:    name,
+		IDs:     list.IDs,
+		Wanted:  func(i int) bool { return wanted(&list.Rows[i]) },
+		Request: func(id uint64) proto.Message { return &pb.DialogSummaryRequest{ConversationId: id, Count: true} },
+		Value:   summaryOf,
 	})
-	now.revisions = revisions
-	for i := range now.dialogs {
-		d := &now.dialogs[i]
-		var summary entity.Answer[*pb.DialogSummaryResponse]
-		ref := entity.Conversation(v.Self().Tenant, d.conversation)
-		if !entity.IfAvailable(v, func() { summary = summaries(ref) }) {
-			now.revisions = now.revisions.WithShardsOf(entity.Revisions{}, 1<<ref.Shard())
+}
+
+func summaryOf(a entity.Answer[*pb.DialogSummaryResponse]) DialogSummary {
+	return DialogSummary{
+		At:       a.Reply.GetAt(),
+		Unread:   uint16(min(a.Reply.GetUnread(), math.MaxUint16)),
+		Mentions: uint16(min(a.Reply.GetMentions(), math.MaxUint16)),
+		Deleted:  a.Reply.GetDeleted(),
+		Damaged:  a.Err != nil && a.Err.Code == entity.Damaged,
+	}
+}
+
+// Badge returns the number of unread messages in the caller's dialogs, and how many conversations it has asked. It
+// includes archived dialogs and message requests, but not muted or hidden dialogs. For a conversation that is
+// unavailable, it uses the last known count.
+func Badge(v *entity.View) (unread uint64, asked int) {
+	now := v.Now().UnixMilli()
+	counts := func(d *DialogRow) bool { return !d.Left && !d.Hidden && !d.Muted(now) }
+	list := ListDialogs(v, 0)
+	summaries := Summaries(v, list, counts)
+	for i := range list.Rows {
+		if counts(&list.Rows[i]) {
+			unread += uint64(summaries.Values[i].Unread)
 		}
-		if summary.Reply == nil && summary.Err == nil { // The chat is unchanged or unavailable.
-			d.unread, _ = t.find(d.conversation)
-		} else {
-			d.unread = summary.Reply.GetUnread() // Non-members get a count of 0.
-			asked++
-		}
 	}
-	return now, read, asked
+	return unread, summaries.Asked
 }
-
-func (t UnreadCounts) refs(tenant entity.Tenant) iter.Seq[entity.Ref] {
-	return func(yield func(entity.Ref) bool) {
-		for _, d := range t.dialogs {
-			if !yield(entity.Conversation(tenant, d.conversation)) {
-				return
-			}
-		}
-	}
-}
-
-// countedAt returns the revision of a conversation's cached count, or 0 if there is none.
-func (t UnreadCounts) countedAt(ref entity.Ref) uint64 {
-	if _, ok := t.find(ref.ID); !ok {
-		return 0
-	}
-	return t.revisions.Of(ref)
-}
-
-func (t UnreadCounts) find(conversation uint64) (unread uint32, ok bool) {
-	i, ok := slices.BinarySearchFunc(t.dialogs, conversation, func(d dialogUnread, id uint64) int { return cmp.Compare(d.conversation, id) })
-	if !ok {
-		return 0, false
-	}
-	return t.dialogs[i].unread, true
-}
-
-// Total returns the number of unread messages across all cached dialogs.
-func (t UnreadCounts) Total() (sum uint64) {
-	for _, d := range t.dialogs {
-		sum += uint64(d.unread)
-	}
-	return sum
-}
-
-// Len returns the number of dialogs.
-func (t UnreadCounts) Len() int { return len(t.dialogs) }

@@ -20,7 +20,7 @@ func (n *Node) pushService() service {
 			n.push, err = push.New(push.Deps{
 				Registry: n.registry, Secret: n.DB.Secret(), Tenants: n.Tenants, Settings: n.pushSettings,
 				Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics, Sets: n.newPushSets(),
-				Cores: runtime.GOMAXPROCS(0), MemoryBytes: memoryBytes(),
+				Cores: runtime.GOMAXPROCS(0),
 			})
 			return err
 		},

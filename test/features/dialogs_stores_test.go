@@ -129,8 +129,7 @@ func TestDialogs_SyncIsExactAcrossStores(t *testing.T) {
 	got := map[uint64][]uint64{}
 	want := map[uint64][]uint64{}
 	unread := uint64(len(chats))
-	var badge user.UnreadCounts
-	s.WithView(alice, func(v *entity.View) { badge, _, _ = badge.Refresh(v) })
+	s.WithView(alice, func(v *entity.View) { user.Badge(v) })
 	for i := range 100 {
 		written := map[uint64]bool{}
 		for j := 0; j < 3 && i < 60; j++ { // Messages also arrive between the pages of a sync.
@@ -150,9 +149,10 @@ func TestDialogs_SyncIsExactAcrossStores(t *testing.T) {
 		}
 		token = page.Token
 		asked := 0
-		s.WithView(alice, func(v *entity.View) { badge, _, asked = badge.Refresh(v) })
-		if badge.Total() != unread || asked != len(written) || s.Traffic().RoundTrips != 1 {
-			t.Errorf("badge = %d after %d queries and %+v, want %d after %d in one round trip", badge.Total(), asked, s.Traffic(), unread, len(written))
+		badge := uint64(0)
+		s.WithView(alice, func(v *entity.View) { badge, asked = user.Badge(v) })
+		if badge != unread || asked != len(written) || s.Traffic().RoundTrips != 1 {
+			t.Errorf("badge = %d after %d queries and %+v, want %d after %d in one round trip", badge, asked, s.Traffic(), unread, len(written))
 		}
 	}
 	if !maps.EqualFunc(got, want, slices.Equal) {

@@ -60,7 +60,7 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 			s.Send(alice, id, "hello")
 		}
 	}
-	check := func(name string, parts int, req *pb.ListDialogsRequest) {
+	check := func(name string, req *pb.ListDialogsRequest) {
 		t.Helper()
 		got, _ := s.listAllDialogs(alice, req)
 		seen := map[uint64]bool{}
@@ -74,22 +74,22 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 				turns++
 			}
 		}
-		if len(got) != len(all) || turns != parts-1 {
-			t.Errorf("%s: %d dialogs in %d parts, want %d in %d", name, len(got), turns+1, len(all), parts)
+		if len(got) != len(all) || turns != 0 {
+			t.Errorf("%s: %d dialogs in %d parts, want %d in one", name, len(got), turns+1, len(all))
 		}
 	}
-	check("one part", 1, &pb.ListDialogsRequest{Limit: 70})
+	check("default limits", &pb.ListDialogsRequest{Limit: 70})
 	pol, _ := policy.Profile("dev")
-	entity.QueryAsks.Set(&pol, 200) // Enough to order 130 dialogs and to show 70.
+	entity.QueryAsks.Set(&pol, 200)
 	s.SetPolicy(pol)
-	check("few questions", 5, &pb.ListDialogsRequest{Limit: 70, Totals: true})
+	check("few questions", &pb.ListDialogsRequest{Limit: 70, Totals: true})
 	entity.PageItems.Set(&pol, 1000)
 	s.SetPolicy(pol)
-	check("pages larger than the questions", 5, &pb.ListDialogsRequest{})
+	check("pages larger than the questions", &pb.ListDialogsRequest{})
 	pol, _ = policy.Profile("dev")
 	entity.StepReads.Set(&pol, 2000)
 	s.SetPolicy(pol)
-	check("few reads", 1, &pb.ListDialogsRequest{})
+	check("few reads", &pb.ListDialogsRequest{})
 }
 
 func TestDialogs_SyncResetsOnlyIfExpiredLastChangeWasMissed(t *testing.T) {

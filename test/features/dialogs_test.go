@@ -29,11 +29,11 @@ func (r *lookupCounter) Scan(lower, upper []byte, reverse bool, yield func(key, 
 	return r.Reader.Scan(lower, upper, reverse, yield)
 }
 
-// Dialogs.List needs up to three lookups per direct conversation: its rows, the end of its log, and the other member if
-// their key sorts before the viewer's. Sorting the dialogs and building the reply must share these lookups.
+// Dialogs.List needs up to four lookups per direct conversation: its dialog, its rows, the end of its log, and the other
+// member if their key sorts before the viewer's. Sorting the dialogs and building the reply must share these lookups.
 func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
 	t.Parallel()
-	const dialogs, looksEach = 40, 3
+	const dialogs, looksEach = 40, 4
 	s := newServer(t)
 	ann := caller(1, "ann")
 	for i := range dialogs {

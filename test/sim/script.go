@@ -134,6 +134,7 @@ type Server struct {
 	network         network
 	traffic         Traffic // of the last call
 	memories        map[entity.Ref]*entity.Memory
+	results         resultMap
 	limited         limitedUsers
 	tells           []*entity.Tell // not delivered yet
 	answers         entity.Answers // replies to the queries of the current step

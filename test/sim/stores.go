@@ -42,6 +42,7 @@ func NewShardedServer(reg *entity.Registry, report func(violation string)) *Serv
 	s.reg = reg.WithStores(&s.network).WithLoopCheck(func(stack string) {
 		s.network.violate("asks in a loop; use entity.Each, AskAll, Prefetch or ReadAhead:\n%s", scanFrames.ReplaceAllString(stack, ""))
 	})
+	s.results = resultMap{}
 	s.stores = nil
 	for i := range Stores {
 		s.stores = append(s.stores, &store{
@@ -107,9 +108,20 @@ func (s *Server) queryEnv(st *store) entity.Env {
 	env := s.env()
 	if len(s.stores) > 1 {
 		env.LastWrite = st.lastWrite
+		env.Results = s.results
 	}
 	return env
 }
+
+// resultMap is an entity.ResultCache that drops nothing. Only a sharded Server has one, so each script compares
+// cached results with computed ones.
+type resultMap map[entity.ResultKey]any
+
+// Get implements entity.ResultCache.
+func (m resultMap) Get(key entity.ResultKey) any { return m[key] }
+
+// Put implements entity.ResultCache.
+func (m resultMap) Put(key entity.ResultKey, value any, _ int) { m[key] = value }
 
 // commit stamps the writes with the store's next revision and stores them.
 func (s *Server) commit(st *store, writes []entity.Write) {

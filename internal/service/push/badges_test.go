@@ -109,20 +109,3 @@ func TestBadge_QueriesOnlyChangedConversations(t *testing.T) {
 		t.Errorf("the badge is %d after asking %v conversations, want 1 and 1", got, asked)
 	}
 }
-
-func TestBadge_UnusedIsEvicted(t *testing.T) {
-	t.Parallel()
-	all := badgeCache{maxWeight: 100}
-	ann, bob := entity.User(1, "ann"), entity.User(1, "bob")
-	hers, _ := all.of(ann)
-	his, _ := all.of(bob)
-	for range 2 {
-		all.grow(all.maxWeight + 1)
-		if b, _ := all.of(ann); b != hers {
-			t.Error("a badge that is used was forgotten")
-		}
-	}
-	if b, _ := all.of(bob); b == his {
-		t.Error("a badge has lasted for three generations")
-	}
-}

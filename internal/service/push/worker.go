@@ -47,8 +47,7 @@ type Deps struct {
 	Metrics  prometheus.Registerer
 	Sets     SetRouter // nil if there can be only one replica set
 
-	Cores       int   // the CPU cores that the server may use; scales the concurrency
-	MemoryBytes int64 // the memory that the server may use, or 0 if unknown; scales the badge cache
+	Cores int // the CPU cores that the server may use; scales the concurrency
 }
 
 // A Node executes a Worker's entity calls. host.Host implements it.
@@ -68,9 +67,8 @@ type Worker struct {
 	translators    map[string]func(string) string // by language
 	sentType       uint32                         // event type of MessageSent
 	givenUpType    uint32                         // event type of PushGivenUp
-	badges         badgeCache
-	node           Node           // set by Serve
-	streams        *limiter.Queue // limits attempts at multiplexed providers
+	node           Node                           // set by Serve
+	streams        *limiter.Queue                 // limits attempts at multiplexed providers
 	senderSlots    *limiter.Pool
 	ready          chan *eventQueue // queues due for a round; sized so that sends never block
 	attemptTimeout time.Duration
@@ -118,7 +116,6 @@ func New(deps Deps) (*Worker, error) {
 	w.handoffTimeout = handoffTimeout
 	w.idle = make(chan *sender)
 	w.firstRun = rand.Uint32()
-	w.badges.maxWeight = maxCachedDialogs(deps.MemoryBytes)
 	w.net.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
 	w.streams = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_streams", Capacity: maxSenders}, maxStreams)
 	w.senderSlots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "push_senders", Capacity: maxSenders})
@@ -173,7 +170,6 @@ func (w *Worker) Serve(node Node) {
 	for range min(max(w.deps.Cores*roundsPerCore, minRounds), maxRounds) {
 		w.group.Go(w.runRounds)
 	}
-	w.group.Go(w.ageBadges)
 }
 
 // Stop shuts down the Worker. Queued events are not acknowledged, so they are redelivered after a restart.

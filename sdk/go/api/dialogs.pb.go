@@ -25,8 +25,8 @@ const (
 
 // ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
 // joining, newest first. A new message moves its dialog to the front even during pagination, so clients
-// must also apply live events. A list of more than a few thousand dialogs is split into partitions that
-// are sorted separately.
+// must also apply live events. A list of more than 100,000 dialogs, including those that the caller has left,
+// is split into partitions that are sorted and counted separately.
 type ListDialogsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cursor from the previous page. Omit it for the first page.
@@ -148,7 +148,7 @@ type ListDialogsResponse struct {
 	// the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
 	People []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
 	// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
-	// Keep the chats that you already have, and try again later.
+	// Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
 	Partial       bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -327,9 +327,8 @@ func (x *DialogItem) GetSide() Side {
 	return Side_SIDE_UNSPECIFIED
 }
 
-// UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
-// can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
-// are the selected list.
+// UnreadTotals sums the unread counts of the selected list. Archived dialogs and hidden dialogs contribute
+// unread counts only when they are the selected list.
 type UnreadTotals struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Unread messages in dialogs that are not muted.

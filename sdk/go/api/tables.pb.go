@@ -2101,8 +2101,8 @@ var SearchNames = Method[SearchNamesRequest, SearchNamesResponse]{MethodInfo{Nam
 var SearchMembers = Method[SearchMembersRequest, SearchMembersResponse]{MethodInfo{Name: "Search.Members", Query: true}}
 
 // SearchFrequent returns the users and groups that the caller messages most. Recent messages count more: a
-// message's weight decays to about a third in 4 weeks. The list is computed on each call and never
-// stored.
+// message's weight decays to about a third in 4 weeks. The list is computed from the caller's messages,
+// and is never written to disk.
 var SearchFrequent = Method[FrequentRequest, FrequentResponse]{MethodInfo{Name: "Search.Frequent", Query: true}}
 
 // SearchSetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned

@@ -2162,8 +2162,8 @@ export interface Methods {
   'Search.Members': [SearchMembersRequest, SearchMembersResponse];
   /**
    * Frequent returns the users and groups that the caller messages most. Recent messages count more: a
-   * message's weight decays to about a third in 4 weeks. The list is computed on each call and never
-   * stored.
+   * message's weight decays to about a third in 4 weeks. The list is computed from the caller's messages,
+   * and is never written to disk.
    */
   'Search.Frequent': [FrequentRequest, FrequentResponse];
   /**
@@ -6228,8 +6228,8 @@ export interface SharingChanged {
 /**
  * ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
  * joining, newest first. A new message moves its dialog to the front even during pagination, so clients
- * must also apply live events. A list of more than a few thousand dialogs is split into partitions that
- * are sorted separately.
+ * must also apply live events. A list of more than 100,000 dialogs, including those that the caller has left,
+ * is split into partitions that are sorted and counted separately.
  */
 export interface ListDialogsRequest {
   /** The cursor from the previous page. Omit it for the first page. */
@@ -6269,7 +6269,7 @@ export interface ListDialogsResponse {
   people?: PersonItem[];
   /**
    * Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
-   * Keep the chats that you already have, and try again later.
+   * Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
    */
   partial?: boolean;
 }
@@ -6296,9 +6296,8 @@ export interface DialogItem {
 }
 
 /**
- * UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
- * can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
- * are the selected list.
+ * UnreadTotals sums the unread counts of the selected list. Archived dialogs and hidden dialogs contribute
+ * unread counts only when they are the selected list.
  */
 export interface UnreadTotals {
   /** Unread messages in dialogs that are not muted. */

@@ -13,8 +13,10 @@ import (
 )
 
 const (
-	// maxScanned limits the dialogs examined for one page, including unchanged ones.
-	maxScanned = 500
+	// maxScanned limits the dialogs examined for each page after the first, including unchanged ones. The first page
+	// examines all, so that a sync with few changes takes one call. Several stores check all of a page's dialogs
+	// before it is full, so without this limit a sync with many changes would take quadratic time.
+	maxScanned = 1000
 
 	// defaultEvents is the default number of missed events per dialog, enough to fill a screen.
 	defaultEvents = 20
@@ -46,22 +48,18 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		events = min(defaultEvents, conversation.HistoryPage.Of(v))
 	}
 	s := syncPage{View: v, syncToken: t, events: uint32(events), pageBudget: budgetFor(req.People)}
-	now, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{
-		Refs: s.conversations, Since: t.since.Of, Request: s.summaryRequest,
-		AllStores: func() bool { return s.truncated && t.until.IsZero() }, // Later pages can have dialogs in any store.
+	limit = min(limit, entity.QueryAsks.Of(v)/(1+s.pageBudget.asks)-1)
+	resp := &pb.SyncResponse{}
+	v.Unlimited(func() { // Whether a limit is reached must not depend on hidden writes.
+		s.findChanges()
+		resp.Reset_ = req.Token != "" && s.since.IsZero() && s.until.IsZero()
+		if s.until.IsZero() {
+			s.until = s.now
+		}
+		s.ownUntil = s.until.Of(v.Self())
+		s.states = prefetchStates(v, s.stateRequests, limit, req.People)
+		s.page(resp, limit)
 	})
-	if !now.Continues(t.since) || !now.Continues(t.until) { // A store was recovered, or replaced with an older copy.
-		s.syncToken = syncToken{}
-	}
-	resp := &pb.SyncResponse{Reset_: req.Token != "" && s.since.IsZero() && s.until.IsZero()}
-	if s.until.IsZero() {
-		s.until = now
-	}
-	s.summaries = summaries
-	s.ownRowsSince = s.sinceOfOwnRows(v.Self())
-	s.ownUntil = s.until.Of(v.Self())
-	s.states = prefetchStates(v, s.stateRequests, limit, req.People)
-	s.page(resp, limit)
 	resp.Partial = s.skipped != 0
 	if !resp.More {
 		s.syncToken = s.next(v.Self())
@@ -88,32 +86,55 @@ type syncPage struct {
 	pageBudget
 	events uint32
 
+	list       user.DialogList // the dialogs that the page may examine
+	truncated  bool            // more dialogs follow list
+	candidates []int           // the indexes in list of the dialogs that may have changed
+
+	now               entity.Revisions
 	ownRowsSince      entity.Revisions // see syncToken.sinceOfOwnRows
 	ownUntil          uint64           // the last revision of the user's own rows that the sync covers
 	summaries         func(entity.Ref) entity.Answer[*pb.DialogSummaryResponse]
 	states            pageStates
-	truncated         bool // dialogs stopped at its limit
-	unavailableStates int  // these count toward the page size, because only that many states are prefetched
+	unavailableStates int // these count toward the page size, because only that many states are prefetched
 }
 
-// dialogs yields the dialogs that the page may examine, by conversation ID.
-func (s *syncPage) dialogs(yield func(uint64, *pb.Dialog) bool) {
-	const summaryAsks = 1 // The query that checks whether a dialog has changed.
-	left := min(maxScanned, entity.QueryAsks.Of(s)/(summaryAsks+s.pageBudget.asks)-1)
-	s.truncated = false
-	for key, d := range user.Dialogs.ScanAfter(s, nil, pb.DialogKey{Conversation: s.after}) {
-		s.truncated = left == 0
-		if s.truncated || !yield(key.Conversation, d) {
-			return
-		}
-		left--
+// findChanges selects the page's dialogs, and asks whether they have changed. It discards a token that does not belong
+// to the history of the stores.
+func (s *syncPage) findChanges() {
+	s.selectCandidates()
+	s.now, s.summaries = entity.AskChanged[*pb.DialogSummaryResponse](s.View, entity.ChangeQuery{
+		Refs: s.conversations, Since: s.since.Of, Request: s.summaryRequest,
+		AllStores: func() bool { return s.truncated && s.until.IsZero() }, // Later pages can have dialogs in any store.
+	})
+	if !s.now.Continues(s.since) || !s.now.Continues(s.until) { // A store was recovered, or replaced with an older copy.
+		s.syncToken = syncToken{}
+		s.selectCandidates()
 	}
 }
 
-// conversations yields the page's conversations, except those that the user has left.
+// selectCandidates sets the page's dialogs, and finds those that are not known to be unchanged.
+func (s *syncPage) selectCandidates() {
+	s.list = user.ListDialogs(s.View, s.after)
+	s.truncated = s.list.End != 0
+	if s.after != 0 && len(s.list.IDs) > maxScanned {
+		s.list.IDs = s.list.IDs[:maxScanned]
+		s.truncated = true
+	}
+	s.ownRowsSince = s.sinceOfOwnRows(s.Self())
+	s.candidates = nil
+	for i, id := range s.list.IDs {
+		d := &s.list.Rows[i]
+		ref := entity.Conversation(s.Self().Tenant, id)
+		if d.Revision > s.ownRowsSince.Of(ref) || !d.Left && !entity.KnownUnchanged(s.View, ref, s.since.Of(ref)) {
+			s.candidates = append(s.candidates, i)
+		}
+	}
+}
+
+// conversations yields the candidates' conversations, except those that the user has left.
 func (s *syncPage) conversations(yield func(entity.Ref) bool) {
-	for id, d := range s.dialogs {
-		if !d.Left && !yield(entity.Conversation(s.Self().Tenant, id)) {
+	for _, i := range s.candidates {
+		if !s.list.Rows[i].Left && !yield(entity.Conversation(s.Self().Tenant, s.list.IDs[i])) {
 			return
 		}
 	}
@@ -130,39 +151,45 @@ func (s *syncPage) summaryRequest(ref entity.Ref) proto.Message {
 
 // stateRequests yields the requests that page would make if it had no size limit.
 func (s *syncPage) stateRequests(yield func(*pb.StateRequest) bool) {
-	for id, d := range s.dialogs {
-		if req := s.stateRequest(id, d); req != nil && !yield(req) {
+	for _, i := range s.candidates {
+		if req := s.stateRequest(s.list.IDs[i], &s.list.Rows[i]); req != nil && !yield(req) {
 			return
 		}
 	}
 }
 
+// page adds the changed dialogs to resp. The end of the page must not depend on which other dialogs are candidates,
+// because that would reveal hidden writes.
 func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
+	ids := s.list.IDs
+	examined := len(ids)
 	bytes := 0
-	for id, d := range s.dialogs {
-		if len(resp.Dialogs)+s.unavailableStates == limit {
-			resp.More = true
-			return
-		}
-		if synced := s.dialog(id, d); synced != nil {
+	for _, i := range s.candidates {
+		if synced := s.dialog(ids[i], &s.list.Rows[i]); synced != nil {
 			bytes += entity.EncodedSize(synced)
 			if bytes > s.pageBudget.bytes && len(resp.Dialogs) > 0 {
-				resp.More = true
-				return
+				examined = i
+				break
 			}
 			resp.Dialogs = append(resp.Dialogs, synced)
 		}
-		s.after = id
+		if len(resp.Dialogs)+s.unavailableStates == limit {
+			examined = i + 1
+			break
+		}
 	}
-	resp.More = s.truncated
+	if examined > 0 {
+		s.after = ids[examined-1]
+	}
+	resp.More = examined < len(ids) || s.truncated
 }
 
 // dialog returns a dialog's changes, or nil if there are none. Changes after s.until are left for the next
 // sync.
-func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
+func (s *syncPage) dialog(id uint64, d *user.DialogRow) *pb.SyncedDialog {
 	ref := entity.Conversation(s.Self().Tenant, id)
 	if d.Left && !s.since.IsZero() && s.within(ref, d.Revision) {
-		return &pb.SyncedDialog{Dialog: &pb.DialogItem{ConversationId: id, Peer: d.Peer}, Left: true}
+		return &pb.SyncedDialog{Dialog: &pb.DialogItem{ConversationId: id, Peer: itemOf(s.View, id).Peer}, Left: true}
 	}
 	req := s.stateRequest(id, d)
 	if req == nil {
@@ -175,18 +202,18 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 		return nil
 	}
 	synced := &pb.SyncedDialog{
-		Dialog: itemOf(id, d), Reset_: req.Since == 0 && !s.since.IsZero() || got.Reset_,
+		Dialog: itemOf(s.View, id), Reset_: req.Since == 0 && !s.since.IsZero() || got.Reset_,
 		Events: got.Events, More: got.More, Through: got.Through, Hidden: got.Hidden,
 	}
 	synced.Dialog.State = got.State
 	synced.Dialog.Info = got.Info
-	synced.Dialog.At = sortTime(s.View, d, got.At)
+	synced.Dialog.At = sortTime(d.JoinedAt, got.At, s.Now().UnixMilli())
 	return synced
 }
 
 // stateRequest returns the request for a dialog's changes. It returns nil if there are none, if the user has left, or
 // if it skips the dialog. Its Since is 0 if the dialog is new to the device.
-func (s *syncPage) stateRequest(id uint64, d *pb.Dialog) *pb.StateRequest {
+func (s *syncPage) stateRequest(id uint64, d *user.DialogRow) *pb.StateRequest {
 	if d.Left {
 		return nil
 	}

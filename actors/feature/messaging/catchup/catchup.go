@@ -63,10 +63,12 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	all := unreadDialogs(v)
-	slices.SortStableFunc(all, func(a, b unreadDialog) int { return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at)) })
-	resp := &pb.MissedOverviewResponse{Others: uint32(max(0, len(all)-overviewDialogs))}
-	resp.Dialogs = entity.Each(v, all[:min(len(all), overviewDialogs)], func(d unreadDialog) *pb.MissedResponse {
+	first, count, err := unreadDialogs(v)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.MissedOverviewResponse{Others: uint32(count - len(first))}
+	resp.Dialogs = entity.Each(v, first, func(d unreadDialog) *pb.MissedResponse {
 		// A rejection means that the user has left or the conversation is damaged. Skip it and show the rest.
 		return entity.AskOptional[*pb.MissedResponse](v, &pb.MissedRequest{ConversationId: d.id, Limit: overviewHighlights})
 	})
@@ -74,36 +76,34 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 	return resp, nil
 }
 
-// unreadDialogs returns the dialogs with unread messages. It stops at the request's read budget, which
-// covers all dialogs for almost every user.
-func unreadDialogs(v *entity.View) (all []unreadDialog) {
-	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 2
-	var rows []*pb.Dialog
-	var reqs []*pb.DialogSummaryRequest
-	for key, d := range user.Dialogs.Scan(v, nil) {
-		left--
-		if left < 0 {
-			break
-		}
-		if d.Left || d.Side != pb.Side_SIDE_UNSPECIFIED || d.GetSettings().GetHidden() {
+// unreadDialogs returns the dialogs of the overview, and the number of all dialogs that qualify for it.
+func unreadDialogs(v *entity.View) (first []unreadDialog, count int, err error) {
+	wanted := func(d *user.DialogRow) bool { return !d.Left && d.Side() == pb.Side_SIDE_UNSPECIFIED && !d.Hidden }
+	list := user.ListDialogs(v, 0)
+	summaries := user.Summaries(v, list, wanted)
+	now := v.Now().UnixMilli()
+	for i := range list.Rows {
+		d := &list.Rows[i]
+		seen := &summaries.Values[i]
+		unread := unreadDialog{id: list.IDs[i], at: seen.At}
+		switch {
+		case !wanted(d):
 			continue
+		case !summaries.Available(i):
+			return nil, 0, entity.ErrClusterUnreachable
+		case seen.Mentions > 0:
+			unread.rank = 2
+		case seen.Unread == 0 || d.Archived || d.Muted(now):
+			continue
+		case d.Peer != user.NoPeer:
+			unread.rank = 1
 		}
-		rows = append(rows, d)
-		reqs = append(reqs, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true})
+		count++
+		first = entity.KeepFirst(first, overviewDialogs, unread, overviewOrder)
 	}
-	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
-		id := reqs[i].ConversationId
-		d := rows[i]
-		seen := summary.Reply // If the user has left, treat the dialog as read.
-		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
-		case seen.GetMentions() > 0:
-			all = append(all, unreadDialog{id, 2, seen.At})
-		case seen.GetUnread() == 0 || aside:
-		case d.Peer != "":
-			all = append(all, unreadDialog{id, 1, seen.At})
-		default:
-			all = append(all, unreadDialog{id, 0, seen.At})
-		}
-	}
-	return all
+	return first, count, nil
+}
+
+func overviewOrder(a, b unreadDialog) int {
+	return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at), cmp.Compare(a.id, b.id))
 }

@@ -10,7 +10,6 @@ import (
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/actors/user"
 )
 
 // Each thread is a conversation with its own log and index, so a tribe, page, group or channel searches its threads one at
@@ -41,21 +40,13 @@ type threadBudget struct {
 }
 
 // newThreadBudget divides the threads equally among conversations, and redistributes unused shares.
-func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
+func newThreadBudget(ids []uint64, outlines []chatOutline) threadBudget {
 	f := threadBudget{threads: map[uint64]uint32{}, share: latestThreads}
-	var reqs []*pb.SearchThreadsRequest
-	v.Unlimited(func() {
-		for _, id := range ids {
-			if dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id}); dialog.GetPeer() == "" { // Direct chats have no threads.
-				reqs = append(reqs, &pb.SearchThreadsRequest{ConversationId: id})
-			}
+	for i, o := range outlines {
+		if o.mayHaveThreads {
+			f.threads[ids[i]] = o.threads
 		}
-		for i, answer := range entity.AskAll[*pb.SearchThreadsResponse](v, reqs) {
-			if answer.Reply.GetMayHaveThreads() { // The Part query handles any error.
-				f.threads[reqs[i].ConversationId] = answer.Reply.Threads
-			}
-		}
-	})
+	}
 	counts := slices.DeleteFunc(slices.Sorted(maps.Values(f.threads)), func(n uint32) bool { return n == 0 })
 	f.discussed = len(counts)
 	for i, n := range counts {
@@ -77,11 +68,14 @@ func (f threadBudget) allot(req *pb.SearchPartRequest) {
 	}
 }
 
-func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsResponse, error) {
+func threads(v *entity.View, req *pb.SearchThreadsRequest) (*pb.SearchThreadsResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
 	resp := &pb.SearchThreadsResponse{MayHaveThreads: conversation.MayHaveThreads(v)}
+	if req.Vocabulary {
+		resp.Vocabulary, resp.HasVocabulary = vocabularyOf(v)
+	}
 	if !resp.MayHaveThreads {
 		return resp, nil
 	}

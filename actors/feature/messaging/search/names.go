@@ -108,7 +108,7 @@ func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, n
 	}
 	if list == amongDialogs {
 		for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
-			if !take(nameCandidate{list: list, number: key.Conversation, userID: d.Peer}, isListed(d) && d.Peer != user.ErasedID && !isSaved(v, d.Peer)) {
+			if !take(nameCandidate{list: list, number: key.Conversation, userID: d.Peer}, isListed(new(user.DialogRowOf(d))) && d.Peer != user.ErasedID && !isSaved(v, d.Peer)) {
 				return all, next
 			}
 		}

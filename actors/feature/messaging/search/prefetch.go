@@ -17,12 +17,12 @@ import (
 // minThreadRows is the minimum budget of a prefetched thread. It covers about 1,000 comments.
 const minThreadRows = firstBlocks * filteredBlockRows
 
-// prefetchParts searches the given conversations, and returns the results by ID.
-func (p *page) prefetchParts(v *entity.View, ids []uint64, forums threadBudget) map[uint64]*pb.SearchPartResponse {
+// prefetchParts searches the given conversations, and returns the results by ID. Each gets one of among shares.
+func (p *page) prefetchParts(v *entity.View, ids []uint64, among int, forums threadBudget) map[uint64]*pb.SearchPartResponse {
 	parts := map[uint64]*pb.SearchPartResponse{}
-	shares := uint32(len(ids))
+	shares := uint32(among)
 	entity.Prefetch(v, slices.Values(ids), len(ids), func(id uint64) {
-		req := p.partIn(id, len(ids))
+		req := p.partIn(id, among)
 		if most := req.Max; id != p.from.id { // The cursor's conversation may have ended the last page, so it keeps its budget.
 			most.Rows = min(most.Rows, max(minRows, pageRows/shares))
 			most.Misses = max(minMisses, pageMisses/shares)

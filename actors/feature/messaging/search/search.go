@@ -2,8 +2,9 @@
 //
 // Package text tokenizes and matches text. index.go maintains the inverted index, scanner.go finds
 // candidate messages in it, and within.go loads them with the caller's visibility. comments.go
-// searches threads, and search.go merges the results of all dialogs into pages. names.go searches
-// by name, and frequent.go ranks frequently used conversations.
+// searches threads, and search.go merges the results of all dialogs into pages. vocabulary.go skips
+// the dialogs that cannot match. names.go searches by name, and frequent.go ranks frequently used
+// conversations.
 package search
 
 import (
@@ -15,6 +16,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/actors/text"
 	"kith.example/actors/user"
 )
 
@@ -72,23 +74,36 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	return findPage(req.Filter, req.Cursor, req.Limit, func(p *page) (uint64, error) {
-		ids, next := searched(v, p.from.part)
+	return findPage(v, req.Filter, req.Cursor, req.Limit, func(p *page) (uint64, error) {
+		b := batchAfter(v, p.from.part)
+		words := p.query.Words()
+		outlines := outlinesOf(v, b, len(words) > 0)
+		var ids []uint64
+		listed := 0 // Skipped dialogs keep their share of the budget, so pages do not depend on vocabularies.
+		for i, id := range b.ids {
+			if !isListed(&b.rows[i]) {
+				continue
+			}
+			listed++
+			if outlines[i].mayHave(words) {
+				ids = append(ids, id)
+			}
+		}
 		if i := slices.Index(ids, p.from.id); i > 0 { // Search the cursor's conversation first, to guarantee progress.
 			ids[0], ids[i] = ids[i], ids[0]
 		}
-		forums := newThreadBudget(v, ids)
-		prefetched := p.prefetchParts(v, ids, forums)
+		forums := newThreadBudget(b.ids, outlines)
+		prefetched := p.prefetchParts(v, ids, listed, forums)
 		for _, id := range ids {
 			part, ok := prefetched[id]
 			if !ok {
-				ask := p.partIn(id, len(ids))
+				ask := p.partIn(id, listed)
 				forums.allot(ask)
 				part = askPart(v, ask)
 			}
 			p.add(part)
 		}
-		return next, nil
+		return b.next, nil
 	})
 }
 
@@ -106,42 +121,51 @@ func askPart(v *entity.View, req *pb.SearchPartRequest) *pb.SearchPartResponse {
 	return part
 }
 
-// searched returns the IDs of the searchable dialogs after the given ID. It returns as many as one request
-// can search twice (exact, then fuzzy), which is all of them for almost every user. next is the ID to
-// resume after, or 0 at the end.
-func searched(v *entity.View, after uint64) (ids []uint64, next uint64) {
-	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // Reserve half the budget for loading hits.
-	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
-		left--
-		if left < 0 {
-			return ids, after
-		}
-		after = key.Conversation
-		if isListed(d) {
-			ids = append(ids, after)
-		}
+// A dialogBatch holds the dialogs that one request searches.
+type dialogBatch struct {
+	ids    []uint64
+	rows   []user.DialogRow
+	number int    // the number of batches before it
+	next   uint64 // the ID to resume after, or 0 at the end
+}
+
+// batchAfter returns as many dialogs after the given ID as one request can search twice (exact, then fuzzy), which is
+// all of them for almost every user.
+func batchAfter(v *entity.View, after uint64) dialogBatch {
+	size := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // Reserve half the budget for loading hits.
+	list := user.ListDialogs(v, after)
+	b := dialogBatch{next: list.End}
+	b.number = (list.Skipped + size/2) / size // A few new dialogs do not change it, so the batch keeps its cached outlines.
+	if len(list.IDs) > size {
+		b.next = list.IDs[size-1]
 	}
-	return ids, 0
+	b.ids = slices.Clone(list.IDs[:min(size, len(list.IDs))]) // The cache must not retain the whole list for each batch.
+	b.rows = list.Rows[:len(b.ids)]
+	return b
 }
 
 // isListed reports whether d appears in the user's chat list or archive.
-func isListed(d *pb.Dialog) bool {
-	return !d.Left && d.Side != pb.Side_ASKED && !d.GetSettings().GetHidden()
+func isListed(d *user.DialogRow) bool {
+	return !d.Left && d.Side() != pb.Side_ASKED && !d.Hidden
 }
 
 // findPage builds a page of results, and retries with fuzzy matching if nothing matches exactly. fill
 // searches a batch of conversations and returns the ID to resume after, or 0 at the end.
-func findPage(sought *pb.SearchFilter, text string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
-	loosely, err := parseQuery(sought, true)
+func findPage(v *entity.View, sought *pb.SearchFilter, position string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
+	loosely, err := parseQuery(v, sought, true)
 	if err != nil {
 		return nil, err
 	}
-	from, err := parseCursor(text)
+	from, err := parseCursor(position)
 	if err != nil {
 		return nil, err
 	}
 	search := func(from cursor) (*pb.SearchMessagesResponse, error) {
-		p := &page{sought: sought, from: from, limit: int(min(cmp.Or(limit, defaultFound), maxFound))}
+		query, err := parseQuery(v, sought, from.stage == stageFuzzy)
+		if err != nil {
+			return nil, err
+		}
+		p := &page{sought: sought, query: query, from: from, limit: int(min(cmp.Or(limit, defaultFound), maxFound))}
 		next, err := fill(p)
 		if err != nil {
 			return nil, err
@@ -158,6 +182,7 @@ func findPage(sought *pb.SearchFilter, text string, limit uint32, fill func(*pag
 // page merges the newest results from several conversations.
 type page struct {
 	sought *pb.SearchFilter
+	query  *text.Query
 	from   cursor
 	limit  int
 

@@ -17,7 +17,7 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 	if err := conversation.RequireUnencrypted(v); err != nil {
 		return nil, err
 	}
-	return findPage(req.Filter, req.Cursor, req.Limit, func(p *page) (next uint64, err error) {
+	return findPage(v, req.Filter, req.Cursor, req.Limit, func(p *page) (next uint64, err error) {
 		said, err := part(v, p.partIn(v.Self().ID, 1))
 		if err == nil {
 			p.add(said)
@@ -40,7 +40,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		}
 		r.intervals = r.scope().Intervals
 	}
-	phrases, err := parseQuery(sought, req.Fuzzy)
+	phrases, err := parseQuery(v, sought, req.Fuzzy)
 	if err != nil {
 		return nil, err
 	}
@@ -152,12 +152,27 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 	return found
 }
 
+// queryKey is the key under which a request memoizes its parsedQuery, which all of its conversations share.
+type queryKey struct {
+	words string
+	fuzzy bool
+}
+
+type parsedQuery struct {
+	query *text.Query
+	err   error
+}
+
 // parseQuery validates a filter and parses its words.
-func parseQuery(s *pb.SearchFilter, fuzzy bool) (*text.Query, error) {
-	p, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: fuzzy})
+func parseQuery(v *entity.View, s *pb.SearchFilter, fuzzy bool) (*text.Query, error) {
+	parsed := entity.Once(v, queryKey{s.GetWords(), fuzzy}, func() parsedQuery {
+		query, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: fuzzy})
+		return parsedQuery{query, err}
+	})
+	p := parsed.query
 	switch {
-	case err != nil:
-		return nil, err
+	case parsed.err != nil:
+		return nil, parsed.err
 	case len(p.Words()) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.SearchFilter_KIND_UNSPECIFIED):
 		return nil, errSearchQueryRequired
 	case s.From != "" && !entity.ValidUserID(s.From):

@@ -2280,7 +2280,7 @@ public final class Api {
       return new Method<>("Search.Members", SearchMembersRequest.getDefaultInstance(), SearchMembersResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Search.Frequent returns the users and groups that the caller messages most. Recent messages count more: a message's weight decays to about a third in 4 weeks. The list is computed on each call and never stored. */
+    /** Search.Frequent returns the users and groups that the caller messages most. Recent messages count more: a message's weight decays to about a third in 4 weeks. The list is computed from the caller's messages, and is never written to disk. */
     public static Method<FrequentRequest, FrequentResponse> frequent() {
       return new Method<>("Search.Frequent", FrequentRequest.getDefaultInstance(), FrequentResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
