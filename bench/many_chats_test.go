@@ -261,8 +261,9 @@ func (a *supportAccount) operations() []chatOperation {
 	}
 }
 
-// changeTwoChats sends a message from ann, and one to ann in another chat.
+// changeTwoChats sends a message from ann, and one to ann in another chat. Like a push, it also writes to ann's own rows.
 func (a *supportAccount) changeTwoChats() {
+	a.do("ann", "Profiles.Change", &pb.ChangeProfileRequest{FirstName: new("Ann"), Bio: new(fmt.Sprint(a.rng.Uint32()))})
 	a.send("ann", a.rng.IntN(len(a.ids)), a.randomText())
 	chat := a.rng.IntN(len(a.ids))
 	a.send(customer(chat), chat, a.randomText())

@@ -1,6 +1,9 @@
 package entity
 
 import (
+	"bytes"
+
+	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 )
 
@@ -32,10 +35,10 @@ type cachedResult struct {
 // cachedResultBytes is the memory of a cached value apart from its elements, including its key.
 const cachedResultBytes = 320
 
-// Derive returns a value that depends only on the rows of v's entity, and keeps it in the ResultCache under name. It
-// calls update unless the entity is known to be unwritten. update receives the earlier value and its revision, or
-// zeros, and returns the new value and its size. Neither value may be modified. Only queries may call Derive.
-func Derive[T any](v *View, name string, update func(old T, since uint64) (value T, bytes int)) T {
+// DeriveFromDialogs returns a value that depends only on the Dialog rows of v's user, and keeps it in the ResultCache
+// under name. It calls update unless those rows are known to be unwritten. update receives the earlier value and its
+// revision, or zeros, and returns the new value and its size. Neither value may be modified. Only queries may call it.
+func DeriveFromDialogs[T any](v *View, name string, update func(old T, since uint64) (value T, bytes int)) T {
 	cached := v.cachedResult(name)
 	old, _ := cached.value.(T)
 	since := cached.revisions.Of(v.ref)
@@ -43,12 +46,31 @@ func Derive[T any](v *View, name string, update func(old T, since uint64) (value
 	case since > v.revision(): // A concurrent query has read a newer snapshot.
 		value, _ := update(*new(T), 0)
 		return value
-	case v.unchangedSince(v.ref, since):
+	case v.unchangedSince(v.ref, since), since != 0 && v.query.LastDialogWrite != nil && v.query.LastDialogWrite(v.ref) <= since:
 		return old
 	}
-	value, bytes := update(old, since)
-	v.cacheResult(name, value, bytes, SameRevision(v.revision()))
+	value, size := update(old, since)
+	v.cacheResult(name, value, size, SameRevision(v.revision()))
 	return value
+}
+
+// dialogsTable is the table's part of a row key.
+var dialogsTable = tableKey(nil, TableBy[pb.DialogKey]().core.num)
+
+// WritesDialogs reports whether w may change the Dialog rows of a user. Nodes track these rows separately, because
+// every push notification writes to the user just before it needs the badge.
+func WritesDialogs(w *Write) (user Ref, ok bool) {
+	user = RefOfKey(w.Key)
+	if user.Kind != pb.Kind_USER || len(w.Key) < refBytes {
+		return user, false
+	}
+	from := w.Key[refBytes:]
+	inTable := bytes.HasPrefix(from, dialogsTable)
+	if inTable || w.End == nil {
+		return user, inTable
+	}
+	to, endsInUser := bytes.CutPrefix(w.End, w.Key[:refBytes])
+	return user, bytes.Compare(from, dialogsTable) < 0 && (!endsInUser || bytes.Compare(to, dialogsTable) > 0)
 }
 
 // cachedResult returns the cached value with a name, or zero if there is none that v can use.
@@ -63,10 +85,10 @@ func (v *View) cachedResult(name string) cachedResult {
 	return *r
 }
 
-func (v *View) cacheResult(name string, value any, bytes int, revisions Revisions) {
+func (v *View) cacheResult(name string, value any, size int, revisions Revisions) {
 	if v.cachesResults() {
 		r := &cachedResult{value: value, revisions: revisions, at: v.now.UnixMilli(), policy: v.policy, incarnation: v.query.Incarnation}
-		v.query.Results.Put(ResultKey{v.ref, name}, r, cachedResultBytes+bytes)
+		v.query.Results.Put(ResultKey{v.ref, name}, r, cachedResultBytes+size)
 	}
 }
 

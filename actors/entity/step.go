@@ -50,6 +50,8 @@ type Env struct {
 	LastWrite func(Ref) uint64
 	// LastWriteBound, if set, is a faster LastWrite whose bound can be much higher.
 	LastWriteBound func(Ref) uint64
+	// LastDialogWrite, if set, is like LastWrite for the Dialog rows of a user. See WritesDialogs.
+	LastDialogWrite func(user Ref) uint64
 
 	// Results caches values that queries derive from many rows. If nil, each query computes them again.
 	Results ResultCache

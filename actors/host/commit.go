@@ -109,6 +109,7 @@ func (c *Core) Sync(g *Group) error {
 		out := &g.items[i].out
 		if id, ok := g.items[i].writtenEntity(); ok {
 			c.lastWrites.record(id, revision)
+			c.lastWrites.recordDialogs(out.Writes, revision)
 		}
 		for j := range out.Writes {
 			out.Writes[j].SetRevision(revision)

@@ -99,9 +99,12 @@ func (c *Core) replicate(g *Group, journaled bool) error {
 }
 
 // BeforeApply must be called before a commit's rows become readable.
-func (r *Replica) BeforeApply(b *CommitResults) {
+func (r *Replica) BeforeApply(writes []entity.Write, b *CommitResults) {
 	for _, id := range b.Written {
 		r.lastWrites.record(id, b.Revision)
+	}
+	if b.Revision != 0 {
+		r.lastWrites.recordDialogs(writes, b.Revision)
 	}
 	if b.Journaled {
 		r.journaled.Store(b.Revision)

@@ -65,6 +65,19 @@ func (w *lastWrites) record(entityID, revision uint64) {
 	}
 }
 
+// recordDialogs records the writes to users' Dialog rows, under the complement of the user's number. It must be called
+// before the commit becomes visible.
+func (w *lastWrites) recordDialogs(writes []entity.Write, revision uint64) {
+	for i := range writes {
+		if user, ok := entity.WritesDialogs(&writes[i]); ok {
+			w.record(^user.ID, revision)
+		}
+	}
+}
+
+// lastOfDialogs is like last for the Dialog rows of a user.
+func (w *lastWrites) lastOfDialogs(user entity.Ref) uint64 { return w.last(entity.Ref{ID: ^user.ID}) }
+
 func (w *lastWrites) last(ref entity.Ref) uint64 {
 	s := &w.stripes[ref.ID%lastWriteStripes]
 	s.mu.Lock()

@@ -61,12 +61,13 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 		read := r.beginRead(r.clusterView())
 		defer read.end()
 		env := entity.Env{
-			Now:            r.Now(),
-			SystemTime:     r.Clock.Now(),
-			Policy:         policy,
-			LastWrite:      r.lastWrites.last,
-			LastWriteBound: r.lastWrites.bound,
-			Incarnation:    r.incarnation(),
+			Now:             r.Now(),
+			SystemTime:      r.Clock.Now(),
+			Policy:          policy,
+			LastWrite:       r.lastWrites.last,
+			LastWriteBound:  r.lastWrites.bound,
+			LastDialogWrite: r.lastWrites.lastOfDialogs,
+			Incarnation:     r.incarnation(),
 		}
 		if read.Owns(who.Ref()) { // The node does not see the writes to other sets' users.
 			env.Results = &r.results

@@ -85,7 +85,7 @@ func (n *simSet) breakStreams() {
 type simLog struct{ n *simSet }
 
 func (l simLog) Append(writes []entity.Write, b *CommitResults) error {
-	l.n.BeforeApply(b)
+	l.n.BeforeApply(writes, b)
 	err := l.n.store.Commit(writes)
 	for _, update := range l.n.undurable {
 		update()

@@ -82,9 +82,9 @@ func (d *DialogRow) Side() pb.Side { return pb.Side(d.side) }
 func (d *DialogRow) Muted(now int64) bool { return d.MutedUntil > now }
 
 // ListDialogs returns the caller's dialogs with a conversation ID greater than after. It does not count toward the
-// query's limits. The node caches the first MaxListedDialogs, and reads them again only after a write to the user.
+// query's limits. The node caches the first MaxListedDialogs, and reads them again only after one has changed.
 func ListDialogs(v *entity.View, after uint64) DialogList {
-	all := entity.Derive(v, "dialogs", func(old DialogList, since uint64) (DialogList, int) {
+	all := entity.DeriveFromDialogs(v, "dialogs", func(old DialogList, since uint64) (DialogList, int) {
 		list := readDialogs(v, 0, old, since)
 		return list, cap(list.Rows) * listedDialogBytes
 	})

@@ -51,7 +51,7 @@ func (m *StateMachine) Apply(from raft.Entry) (err error) {
 		if e.Membership != nil {
 			m.Replica.UpdateOwnership(e.Membership.Shards, true)
 		}
-		m.Replica.BeforeApply(&e.Results)
+		m.Replica.BeforeApply(e.Writes, &e.Results)
 		m.SignOuts.record(from.Index, &e.Results)
 	}
 	writes := append(e.Writes[:len(e.Writes):len(e.Writes)], membership.AppliedWrite(from.EntryID))

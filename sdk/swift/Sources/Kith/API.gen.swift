@@ -7090,8 +7090,8 @@ extension API {
 
     /// ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
     /// joining, newest first. A new message moves its dialog to the front even during pagination, so clients
-    /// must also apply live events. A list of more than a few thousand dialogs is split into partitions that
-    /// are sorted separately.
+    /// must also apply live events. A list of more than 100,000 dialogs, including those that the caller has left,
+    /// is split into partitions that are sorted and counted separately.
     public struct ListDialogsRequest: Codable, Equatable, Sendable {
         /// The cursor from the previous page. Omit it for the first page.
         public var cursor: String
@@ -7158,7 +7158,7 @@ extension API {
         /// the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
         public var people: [PersonItem]
         /// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
-        /// Keep the chats that you already have, and try again later.
+        /// Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
         public var partial: Bool
 
         public init(dialogs: [DialogItem] = [], cursor: String = "", totals: UnreadTotals? = nil, people: [PersonItem] = [], partial: Bool = false) {
@@ -12129,9 +12129,8 @@ extension API {
         }
     }
 
-    /// UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
-    /// can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
-    /// are the selected list.
+    /// UnreadTotals sums the unread counts of the selected list. Archived dialogs and hidden dialogs contribute
+    /// unread counts only when they are the selected list.
     public struct UnreadTotals: Codable, Equatable, Sendable {
         /// Unread messages in dialogs that are not muted.
         public var unread: UInt64
@@ -12511,7 +12510,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "6a73aac238cb2f62"
+    static let schemaVersion = "4994211de42a2e65"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
