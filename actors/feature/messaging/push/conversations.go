@@ -26,6 +26,8 @@ const (
 	// maxSharedSeqs limits the range that Receivers reads for a whole page of members, and with it the work of one
 	// query. For a longer range, each member asks.
 	maxSharedSeqs = 256
+	// handoffContract is the first contract whose nodes repeat a handoff after a crash.
+	handoffContract = 2
 	// retractionTTL is how long the push service has to retract a deleted message's mention notifications.
 	retractionTTL = time.Hour
 )
@@ -58,7 +60,10 @@ func receiverOf(v *entity.View, who *pb.PushReachableResponse, news *pb.PushLogR
 	if !isMember {
 		return nil
 	}
-	r := &pb.PushReceiver{UserId: who.UserId, UserSeq: who.UserSeq}
+	r := &pb.PushReceiver{UserId: who.UserId}
+	if v.Supports(handoffContract) {
+		r.UserSeq = who.UserSeq // Without it, there is no handoff.
+	}
 	if news.GetDeleted() {
 		return r
 	}
