@@ -44,9 +44,9 @@ type jpegParser struct {
 	profileBytes int
 	profileParts map[byte]span // by sequence number
 	ycc          bool          // the decoder needs no extra buffer for color conversion
-	progressive  bool
-	restarts     bool   // scans have restart markers
-	fine         []byte // IDs of the components with more than one block per minimum coded unit
+	isPlain      bool          // one sequential scan, with a luma and two chroma components as cameras write them
+	restarts     bool          // scans have restart markers
+	fine         []byte        // IDs of the components with more than one block per minimum coded unit
 }
 
 func (p *parsedImage) parseJPEG(c *cursor) error {
@@ -129,6 +129,8 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 		if p.passes > maxScans {
 			return fmt.Errorf("%w: more than %d scans", ErrTooManyPixels, maxScans)
 		}
+		// Some phones write another spectral selection, which a sequential decoder should ignore.
+		p.isPlain = p.isPlain && p.passes == 1 && len(data) == 10 && hasAt(data, 7, "\x00\x3f\x00")
 		// Go 1.27's decoder miscounts restart intervals in a scan that contains only one of the p.fine
 		// components. As a workaround, decode only the earlier scans, which contain the average of each
 		// block.
@@ -185,7 +187,8 @@ func (p *jpegParser) frame(data []byte, progressive bool) error {
 			p.fine = append(p.fine, component[0])
 		}
 	}
-	p.progressive = progressive
+	isUsual := len(data) == 15 && slices.Contains([]byte{0x11, 0x12, 0x21, 0x22}, data[7]) && data[10] == 0x11 && data[13] == 0x11
+	p.isPlain = isUsual && !progressive
 	if progressive {
 		p.decoderBytes *= 5 // Progressive decoding needs an extra int32 per sample.
 	}

@@ -1,7 +1,9 @@
 package media
 
 import (
+	"errors"
 	"image"
+	"image/color"
 	"io"
 
 	"github.com/gen2brain/jpegn"
@@ -21,15 +23,20 @@ func (p *jpegParser) useReducedDecoder() {
 	for factor < maxReduction && max(p.size.X, p.size.Y) >= 2*factor*MediumSide {
 		factor *= 2
 	}
-	if factor == 1 || p.progressive || p.passes != 1 || p.coarse || !p.ycc || p.clean.size > maxReducedBytes {
+	if factor == 1 || !p.isPlain || !p.ycc || p.clean.size > maxReducedBytes {
 		return
 	}
 	p.reduced = p.size.Add(image.Pt(factor-1, factor-1)).Div(factor)
-	const perPixel = 3 + 3 + 4 // the planes, the upsampled planes and RGBA
-	const maxUnit = 32         // the planes are padded to whole minimum coded units
+	const perPixel = 3 // one byte in each plane
+	const maxUnit = 16 // the planes are padded to whole minimum coded units
 	p.decoderBytes = p.clean.size + perPixel*int64(p.reduced.X+maxUnit)*int64(p.reduced.Y+maxUnit)
 	p.decode = func(r io.Reader) (image.Image, error) {
-		return jpegn.Decode(sizedReader{r, int(p.clean.size)}, &jpegn.Options{ScaleDenom: factor, ToRGBA: true})
+		m, err := jpegn.Decode(sizedReader{r, int(p.clean.size)}, &jpegn.Options{ScaleDenom: factor})
+		// jpegn reports no damage within a scan. It leaves the remaining pixels at zero, which is no RGB color.
+		if err == nil && m.At(p.reduced.X-1, p.reduced.Y-1) == (color.YCbCr{}) {
+			return nil, errors.New("the scan is damaged")
+		}
+		return m, err
 	}
 }
 

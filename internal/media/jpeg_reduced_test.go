@@ -2,9 +2,12 @@ package media
 
 import (
 	"bytes"
+	"errors"
 	"image"
 	"image/color"
 	"image/jpeg"
+	"io"
+	"slices"
 	"testing"
 )
 
@@ -47,6 +50,27 @@ func TestReducedDecoder_MatchesAFullDecode(t *testing.T) {
 		}
 		if mean := sum / (3 * common.Dx() * common.Dy()); mean > 8 {
 			t.Errorf("%v: the colors differ by %d on average, want at most 8", size, mean)
+		}
+	}
+}
+
+func TestReducedDecoder_AcceptsWhatTheFullOneDoes(t *testing.T) {
+	t.Parallel()
+	photo := asJPEG(t, quarters(2600, 200, upright))
+	scan := bytes.Index(photo, []byte{0xff, markScan, 0, 12})
+	oddSelection := slices.Clone(photo)
+	oddSelection[scan+12] = 0
+	for name, c := range map[string]struct {
+		file []byte
+		want error
+	}{
+		"odd spectral selection": {oddSelection, nil},
+		"gray":                   {asJPEG(t, image.NewGray(image.Rect(0, 0, 2600, 200))), nil},
+		"invalid codes":          {insert(photo, scan+200, bytes.Repeat([]byte{0xff, 0}, 8)), ErrNotImage},
+	} {
+		_, err := new(Cleaner).Image(t.Context(), io.Discard, bytes.NewReader(c.file), int64(len(c.file)))
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: error = %v, want %v", name, err, c.want)
 		}
 	}
 }
