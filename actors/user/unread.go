@@ -2,6 +2,7 @@ package user
 
 import (
 	"math"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -25,6 +26,7 @@ func Summaries(v *entity.View, list DialogList, wanted func(*DialogRow) bool) en
 	name := "summaries"
 	if list.After != 0 {
 		name += entity.Cursor(list.After)
+		list.IDs = slices.Clone(list.IDs) // The cache would otherwise retain the earlier IDs without counting them.
 	}
 	return entity.AskCached(v, entity.CachedQuery[*pb.DialogSummaryResponse, DialogSummary]{
 		Name:    name,
