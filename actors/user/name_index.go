@@ -1,6 +1,7 @@
 package user
 
 import (
+	"encoding/hex"
 	"strings"
 
 	"kith.example/actors/entity"
@@ -34,21 +35,25 @@ const nameCursorPrefix = "n-"
 
 // SealNameCursor returns the cursor for a page that ends at a candidate from the index, who may be hidden from the
 // caller. It is valid only for the same words, because the results of other queries would reveal that user's position.
-func SealNameCursor(v entity.Viewer, words string, last *pb.DirectoryPosition) string {
-	return nameCursorPrefix + entity.SealID(v, nameCursorPurpose(words), last.Number, uint64(last.CreatedAt))
+// It also depends on the request's cursor, so that a caller cannot tell whether two pages end at the same candidate.
+func SealNameCursor(v entity.Viewer, words, requested string, last *pb.DirectoryPosition) string {
+	const saltBytes = 8
+	salt := hex.EncodeToString(v.KeyedHash("name search salt", v.Caller().User, requested)[:saltBytes])
+	return nameCursorPrefix + salt + "-" + entity.SealID(v, nameCursorPurpose(salt, words), last.Number, uint64(last.CreatedAt))
 }
 
 // UnsealNameCursor is the inverse of SealNameCursor. It returns nil for any other cursor.
 func UnsealNameCursor(v entity.Viewer, words, cursor string) *pb.DirectoryPosition {
-	sealed, ok := strings.CutPrefix(cursor, nameCursorPrefix)
+	rest, ok := strings.CutPrefix(cursor, nameCursorPrefix)
 	if !ok {
 		return nil
 	}
-	number, createdAt := entity.UnsealID(v, nameCursorPurpose(words), sealed)
+	salt, sealed, _ := strings.Cut(rest, "-")
+	number, createdAt := entity.UnsealID(v, nameCursorPurpose(salt, words), sealed)
 	if number == 0 {
 		return nil
 	}
 	return &pb.DirectoryPosition{Number: number, CreatedAt: int64(createdAt)}
 }
 
-func nameCursorPurpose(words string) string { return "name search cursor " + words }
+func nameCursorPurpose(salt, words string) string { return "name search cursor " + salt + "-" + words }

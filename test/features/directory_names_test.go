@@ -1,6 +1,7 @@
 package features_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -259,6 +260,28 @@ func TestNameIndex_CursorHidesCandidate(t *testing.T) {
 		if err == nil || err.Reason != "invalid_cursor" {
 			t.Errorf("group %d: the cursor %q with other words returns %v, want invalid_cursor", in, cursor, err)
 		}
+	}
+}
+
+func TestNameIndex_PageEndRevealsNoHiddenUsername(t *testing.T) {
+	t.Parallel()
+	s, group, all := newCrowd(t, 80, map[string]any{"query_asks": 200})
+	me := caller(1, ann)
+	slices.SortFunc(all, func(a, b entity.Caller) int { return cmp.Compare(a.Number, b.Number) })
+	target := all[0]
+	do[*pb.ClaimNameResponse](s, target, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "secret_name"})
+	do[proto.Message](s, target, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
+	for _, c := range all[1:] {
+		do[proto.Message](s, me, "Contacts.Save", &pb.SaveContactRequest{UserId: c.User, FirstName: "zzzz"})
+	}
+	s.WaitAndSettle(time.Minute)
+	hasSameEnd := func(prefix string) bool {
+		words := strings.Repeat(prefix+" ", 8) + "zzzz"
+		with := s.searchPage(me, group, words, entity.Cursor(target.Number-1))
+		return with.GetCursor() == s.searchPage(me, group, words, entity.Cursor(target.Number)).GetCursor()
+	}
+	if right, wrong := hasSameEnd("sec"), hasSameEnd("sez"); right != wrong {
+		t.Errorf("the pages with and without the user have the same cursor: %t for the right prefix, %t for a wrong one", right, wrong)
 	}
 }
 

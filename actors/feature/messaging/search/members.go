@@ -49,7 +49,7 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 	switch {
 	case s.after == 0:
 	case s.indexed && len(s.found) < maxFoundMembers:
-		resp.Cursor = user.SealNameCursor(v, req.Words, &pb.DirectoryPosition{Number: s.after})
+		resp.Cursor = user.SealNameCursor(v, req.Words, req.Cursor, &pb.DirectoryPosition{Number: s.after})
 	default:
 		resp.Cursor = entity.Cursor(s.after)
 	}
@@ -103,15 +103,19 @@ func (s *memberSearch) candidates(limit int) (numbers []uint64, through uint64) 
 	if found == nil {
 		return nil, 0
 	}
-	s.indexed = true
 	through = entity.FirstAssistant - 1 // The names of assistants are in the policy.
 	if found.Reached != nil {
 		through = found.Reached.Number
 	}
+	s.Unlimited(func() { numbers = s.contactCandidates(through) }) // max_contacts limits the scan.
+	// The caller chooses these candidates. With enough to fill a page, its end would reveal one hidden candidate.
+	if len(numbers) > namesPerPage(s.View)/4 {
+		return nil, 0
+	}
+	s.indexed = true
 	for _, at := range found.Candidates {
 		numbers = append(numbers, at.Number)
 	}
-	s.Unlimited(func() { numbers = append(numbers, s.contactCandidates(through)...) }) // max_contacts limits the scan.
 	slices.Sort(numbers)
 	return slices.Compact(numbers), through
 }

@@ -49,7 +49,7 @@ func searchMembers(v *entity.View, req *pb.SearchMemberDirectoryRequest) (*pb.Se
 	switch {
 	case s.after == nil:
 	case s.indexed && len(s.found) < maxMatches:
-		resp.Cursor = user.SealNameCursor(v, req.Words, s.after)
+		resp.Cursor = user.SealNameCursor(v, req.Words, req.Cursor, s.after)
 	default:
 		resp.Cursor = entity.SealID(v, cursorPurpose, s.after.Number, uint64(s.after.CreatedAt))
 	}

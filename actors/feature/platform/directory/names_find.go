@@ -17,8 +17,6 @@ const (
 	// A seek reads seekCost/2 postings for each use of the previous ones, up to maxPostingsPerSeek. Lists of similar
 	// lengths are therefore merged, whereas a much longer one is skipped through.
 	maxPostingsPerSeek = 512
-	// maxIntersected limits the words that are looked up. The check of each candidate covers the others.
-	maxIntersected = 8
 )
 
 // findInNameIndex intersects the postings of the query's words.
@@ -41,7 +39,7 @@ func findInNameIndex(v *entity.View, req *pb.FindInNameIndexRequest) (*pb.FindIn
 	resp := &pb.FindInNameIndexResponse{Ready: true}
 	from := position{uint64(req.After.GetCreatedAt()), req.After.GetNumber() + 1}
 	v.Unlimited(func() {
-		resp.Candidates, resp.Reached = intersect(v, lists[:min(len(lists), maxIntersected)], from, int(req.Limit))
+		resp.Candidates, resp.Reached = intersect(v, lists, from, int(req.Limit))
 	})
 	return resp, nil
 }
