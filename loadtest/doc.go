@@ -19,6 +19,7 @@
 //	coordinator                the protocol between leader and workers
 //	echo                       a minimal server, as a lower bound of the cost
 //	features                   loads for files, push notifications, assistants, bots and calls
+//	operations                 the cost of each method at two sizes
 //	inprocess                  loads without sockets
 //	scenarios, slo, exit       scenario files, objectives and exit codes
 //	result, htmlreport, plot   output formats

@@ -214,6 +214,9 @@ func (p Plan) String() string {
 	if q.DurationS != 0 {
 		parts = append(parts, fmt.Sprint("duration=", p.Duration))
 	}
+	if p.Kind == "operations" { // It has no warm-up, and its fixtures have their own sizes.
+		return p.Kind
+	}
 	if p.Pace != 0 {
 		parts = append(parts, fmt.Sprint("pace=", p.Pace))
 	} else {

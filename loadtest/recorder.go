@@ -73,7 +73,7 @@ func (r *Recorder) start(samplers ...func(context.Context)) {
 
 // unscrapedLoads lists the workloads that skip per-second scraping. A scrape allocates memory and costs the
 // server 2 ms of CPU, which would distort these light workloads.
-var unscrapedLoads = []string{"idle", "sockets", "connect", "push", "phones", "bots", "calls", "assistant"}
+var unscrapedLoads = []string{"idle", "sockets", "connect", "push", "phones", "bots", "calls", "assistant", "operations"}
 
 // Watch sets the server to monitor. By default, the server is assumed to run in this process.
 func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {

@@ -135,6 +135,22 @@ func (s *Server) CreateKey(ctx context.Context, name string, scopes ...string) (
 	return created.Key, err
 }
 
+// CreateTenant creates a stored tenant with the bench profile, and returns a server key with all scopes. Its Easemob
+// API is at /name/name.
+func (s *Server) CreateTenant(ctx context.Context, name string) (key string, _ error) {
+	req, err := json.Marshal(adminapi.CreateTenantRequest{Tenant: name, Profile: "bench"})
+	if err != nil {
+		return "", err
+	}
+	body, err := s.request(ctx, http.MethodPost, "/admin/tenants/create", bytes.NewReader(req), 0)
+	if err != nil {
+		return "", fmt.Errorf("create a tenant: %w", err)
+	}
+	var created adminapi.TenantCredentials
+	err = json.Unmarshal(body, &created)
+	return created.ClientSecret, err
+}
+
 // maxProfile keeps CPU profiles within the internal listener's 30-second request timeout.
 const maxProfile = 25 * time.Second
 

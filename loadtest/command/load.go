@@ -54,6 +54,7 @@ type LoadCmd struct {
 	Bots      LoadBotsCmd      `cmd:"" help:"Measure the cost of bot updates, and many waiting long polls."`
 	Calls     LoadCallsCmd     `cmd:"" help:"Measure relayed voice calls and their effect on message latency."`
 	Import    LoadImportCmd    `cmd:"" help:"Measure kith import of 1 million messages, and its effect on message latency."`
+	Ops       LoadOpsCmd       `cmd:"" name:"operations" help:"Measure how the cost of each operation grows with ten times the data."`
 	Echo      LoadEchoCmd      `cmd:"" help:"Run the direct workload against a plain echo server for a network baseline."`
 
 	Worker     LoadWorkerCmd `cmd:"" hidden:"" help:"Run as a load worker process until standard input closes."`

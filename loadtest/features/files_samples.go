@@ -24,6 +24,15 @@ type samples struct {
 	table int    // end offset of the JPEG quantization table
 }
 
+// Photo returns a JPEG file with the given width in pixels and an aspect ratio of 4:3. Each n gives a different file.
+func Photo(width int, n uint64) ([]byte, error) {
+	s, err := newSamples(loadtest.Plan{Images: true, Width: width})
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(s.open(n))
+}
+
 func newSamples(p loadtest.Plan) (*samples, error) {
 	switch {
 	case !p.Images && p.Size < 1:
