@@ -1173,7 +1173,8 @@ const file_actors_feature_billing_refunds_refunds_proto_rawDesc = "" +
 	"\x03bot\x18\a \x01(\x04R\x03bot\x12 \n" +
 	"\vincarnation\x18\b \x01(\x04R\vincarnation\x12\x1f\n" +
 	"\vrestored_at\x18\t \x01(\x03R\n" +
-	"restoredAt:O\x9a\xb5\x18K\b\xcb\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x02\a\x06R\x06tenantR\x03botX\x012\xee\x04\n" +
+	"restoredAt:O\x9a\xb5\x18K\b\xcb\b\x1a/to return money for which nothing was delivered0\x03@\x02J\x02\a\n" +
+	"R\x06tenantR\x03botX\x012\xee\x04\n" +
 	"\aRefunds\x12X\n" +
 	"\x05Queue\x12\x1b.kith.v1.QueueRefundRequest\x1a\x1c.kith.v1.QueueRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12[\n" +
 	"\x06Record\x12\x1c.kith.v1.RecordRefundRequest\x1a\x1d.kith.v1.RecordRefundResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\x06ledger(\x010\x01@\x02\x12X\n" +

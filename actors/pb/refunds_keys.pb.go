@@ -25,7 +25,7 @@ func (RefundKey) TakeFrom(b Key) (k RefundKey, rest Key) {
 // BillingAccountKey is the key of a row of BillingAccount.
 type BillingAccountKey struct {
 	Tenant uint32
-	Bot    uint64
+	Bot    string
 }
 
 // Row identifies the row type of this key. It always returns nil.
@@ -33,13 +33,13 @@ func (BillingAccountKey) Row() *BillingAccount { return nil }
 
 // AppendTo appends the encoded key to b.
 func (k BillingAccountKey) AppendTo(b Key) Key {
-	return b.U32(k.Tenant).U64(k.Bot)
+	return b.U32(k.Tenant).Rest(k.Bot)
 }
 
 // TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (BillingAccountKey) TakeFrom(b Key) (k BillingAccountKey, rest Key) {
 	k.Tenant, b = b.TakeU32()
-	k.Bot, b = b.TakeU64()
+	k.Bot, b = b.TakeRest()
 	return k, b
 }
 

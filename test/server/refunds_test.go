@@ -356,6 +356,12 @@ func (sh *shop) buyDelivered() {
 	sh.t.Helper()
 	order := sh.authorize()
 	sh.approve(order)
+	sh.confirm(order)
+}
+
+// confirm makes the bot confirm a paid order, and waits until the provider has its mark.
+func (sh *shop) confirm(order string) {
+	sh.t.Helper()
 	sh.nextUpdate("successful_payment", order)
 	marked := make(chan struct{}, 1)
 	sh.provider.Intercept(func(r *http.Request) fakepayment.Fault {
@@ -384,6 +390,38 @@ func TestRefunds_RestoreForgetsBotOrders(t *testing.T) {
 	sh.use(startServerLater(t, sh.s.restoreWithKeys(t, backup), time.Minute, sh.setting))
 	sh.awaitReconciled(time.Now())
 	sh.awaitTotals(fakepayment.Totals{Charges: 3, Charged: 6000, Refunded: 2000, Customers: 1})
+}
+
+func TestRefunds_OrderDeliveredAfterTheBackupIsKept(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	order := sh.authorize()
+	sh.approve(order)
+	sh.awaitOrder(order, `"PAID"`)
+	sh.s.AwaitSettled()
+	backup, _ := sh.s.backUp(t, "before")
+	sh.confirm(order)
+	sh.s.Close(t)
+	dir := sh.s.restoreWithKeys(t, backup)
+	sh.use(startServerLater(t, dir, 25*time.Hour, sh.setting))
+	sh.awaitReconciled(time.Now())
+	sh.s.AwaitSettled()
+	sh.s.Close(t)
+
+	sh.use(startServerLater(t, dir, 50*time.Hour, sh.setting)) // The bot does not confirm the order twice.
+	buyer := (&seller{t: t, s: sh.s}).user("ann")
+	buyer.call("Payments.Forget", `{}`)
+	servertest.Eventually(t, "the order has expired, and lost its address", func() bool { return !sh.isStored("Lindenweg") })
+	var state string
+	servertest.Eventually(t, "the order has ended", func() bool {
+		state = buyer.call("Payments.GetOrder", `{"order_id":%q}`, order).Field("state")
+		return state != "REFUNDING"
+	})
+	if refunded := sh.provider.Totals().Refunded; state != "PAID" || refunded != 0 {
+		t.Errorf("the order is %s, and %d was refunded, want PAID and 0", state, refunded)
+	}
+	buyer.call("Payments.GetOrder", `{"order_id":%q}`, order).WantNot(t, "failure")
+	buyer.call("Messages.History", `{"conversation_id":%s}`, sh.chat).WantNot(t, `"refunded":true`)
 }
 
 func TestRefunds_RemovedTenantsBotOrders(t *testing.T) {

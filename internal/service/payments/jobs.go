@@ -86,7 +86,7 @@ func (s *Service) refund(ctx context.Context, wallet entity.Ref, job *pb.Payment
 		return nil, err
 	}
 	report := &pb.ReportPaymentRequest{Wallet: wallet.ID, OrderId: job.Subject.OrderId, Status: pb.ReportPaymentRequest_REFUNDED}
-	if isDelivered {
+	if isDelivered || refund.Returned < refund.Charged { // The mark of a delivery has prevented the refund.
 		report.Status = pb.ReportPaymentRequest_MARKED_DELIVERED
 	} else if refund.Charged == 0 {
 		report.Status = pb.ReportPaymentRequest_CANCELED

@@ -134,7 +134,7 @@ func (r *Reconciler) settleCheckout(ctx context.Context, p payment.Provider, ref
 	}
 	result.Charged = c.Amount
 	result.Currency = c.Currency
-	return returnAmount(ctx, p, c.Payment, c.Amount-refund.Spent, result)
+	return returnAmount(ctx, p, c.Payment, c.Amount-max(refund.Spent, c.Spent), result) // After a restore, the mark can be newer.
 }
 
 // settleSubscription cancels a subscription, and refunds the unused part of its last paid period.

@@ -82,7 +82,7 @@ func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
 	return j, nil
 }
 
-// report ignores repeated and outdated results, because an order never returns to an earlier state.
+// report ignores repeated and outdated results, because an order never returns to a state that has a job.
 func report(tx *entity.Tx, req *pb.ReportPaymentRequest) (*pb.ReportPaymentResponse, error) {
 	o := loadOrder(tx, req.OrderId)
 	if actionFor(o) == pb.PaymentJob_NONE {
@@ -100,6 +100,12 @@ func report(tx *entity.Tx, req *pb.ReportPaymentRequest) (*pb.ReportPaymentRespo
 	switch {
 	case o.Order.State == pb.Order_REFUNDING && req.Status == pb.ReportPaymentRequest_REFUNDED:
 		enter(tx, o, pb.Order_REFUNDED)
+	case o.Order.State == pb.Order_REFUNDING && req.Status == pb.ReportPaymentRequest_MARKED_DELIVERED: // A restore lost the confirmation.
+		o.Order.State = pb.Order_PAID
+		o.Order.Failure = 0
+		o.ChangedAt = tx.Now().UnixMilli()
+		clearDetails(o)
+		endDelivery(tx, o)
 	case o.Order.State == pb.Order_REFUNDING && isPaid: // An outdated result.
 	case isNewHold && matches:
 		enter(tx, o, pb.Order_AWAITING_APPROVAL)

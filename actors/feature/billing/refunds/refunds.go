@@ -125,8 +125,17 @@ func withKeys(v entity.Viewer, r *pb.Refund) *pb.Refund {
 	return r
 }
 
+// accountKey returns the key of a seller's row. For a tenant's own account, it is only the tenant's number.
+func accountKey(tenant uint32, bot uint64) pb.BillingAccountKey {
+	key := pb.BillingAccountKey{Tenant: tenant}
+	if bot != 0 {
+		key.Bot = string(pb.Key(nil).U64(bot))
+	}
+	return key
+}
+
 func saveAccount(tx *entity.Tx, req *pb.SaveBillingAccountRequest) (*pb.SaveBillingAccountResponse, error) {
-	key := pb.BillingAccountKey{Tenant: req.Account.GetTenant(), Bot: req.Account.GetBot()}
+	key := accountKey(req.Account.GetTenant(), req.Account.GetBot())
 	a := accounts.Edit(tx, key)
 	isNew := a.SealedKey == nil
 	if req.Account.GetKey().GetKey() != "" {
@@ -134,7 +143,7 @@ func saveAccount(tx *entity.Tx, req *pb.SaveBillingAccountRequest) (*pb.SaveBill
 	} else if isNew || req.Account == nil {
 		return nil, entity.ErrFieldRequired.With("account.key")
 	}
-	if isNew && key.Bot != 0 {
+	if isNew && req.Account.Bot != 0 {
 		a.ReconciledAt = tx.Now().UnixMilli() // The first sweep need not list the seller's whole history.
 	}
 	if isNew || a.Incarnation != tx.Incarnation() { // A node that joins later has a later RestoredAt.
@@ -142,7 +151,7 @@ func saveAccount(tx *entity.Tx, req *pb.SaveBillingAccountRequest) (*pb.SaveBill
 		a.RestoredAt = cmp.Or(max(0, tx.RestoredAt().UnixMilli()), tx.Now().UnixMilli())
 	}
 	a.Tenant = key.Tenant
-	a.Bot = key.Bot
+	a.Bot = req.Account.Bot
 	a.SellsAds = a.SellsAds || req.Account.SellsAds
 	a.ReconciledAt = max(a.ReconciledAt, req.Account.ReconciledAt)
 	a.ServedAt = max(a.ServedAt, req.Account.ServedAt)
@@ -151,14 +160,13 @@ func saveAccount(tx *entity.Tx, req *pb.SaveBillingAccountRequest) (*pb.SaveBill
 }
 
 func deleteAccount(tx *entity.Tx, req *pb.DeleteBillingAccountRequest) (*pb.DeleteBillingAccountResponse, error) {
-	accounts.Delete(tx, pb.BillingAccountKey{Tenant: req.Tenant, Bot: req.Bot})
+	accounts.Delete(tx, accountKey(req.Tenant, req.Bot))
 	return &pb.DeleteBillingAccountResponse{}, nil
 }
 
 func listAccounts(v *entity.View, req *pb.ListBillingAccountsRequest) (*pb.ListBillingAccountsResponse, error) {
 	resp := &pb.ListBillingAccountsResponse{}
-	from := pb.BillingAccountKey{Tenant: req.From, Bot: req.FromBot}
-	for _, a := range accounts.ScanRange(v, from, pb.BillingAccountKey{Tenant: math.MaxUint32}) {
+	for _, a := range accounts.ScanRange(v, accountKey(req.From, req.FromBot), pb.BillingAccountKey{Tenant: math.MaxUint32}) {
 		a = proto.CloneOf(a)
 		a.Key = unseal(v, a.SealedKey)[0]
 		a.SealedKey = nil
