@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
@@ -18,22 +20,48 @@ import (
 // emitted instead of said. Without that event, a sync would find no change, and devices would wait for events that
 // only subscribers receive.
 func AddMembers(tx *entity.Tx, said proto.Message, role pb.Role, users ...string) (uint64, error) {
-	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
+	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users, false)
 }
 
 // Admit is like AddMembers for ordinary members of a conversation that has admins. It records how they
 // joined in their rows and in the admin log. by is the number of the member who admitted them, or 0.
+// Minors whom ordinary members may not list join last, with an event of their own.
 func Admit(tx *entity.Tx, said proto.Message, how pb.Admission_How, by uint32, users ...string) error {
 	if !HidesMembers(tx) {
 		for _, user := range users {
 			Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_JOINED, UserId: user, How: how})
 		}
 	}
-	_, err := addMembers(tx, said, pb.Role_MEMBER, how, by, users)
+	var minors []string
+	if members := int(Of(tx).Members) + len(users); !Of(tx).Large && !isTooLarge(tx, members) {
+		minors = hiddenMinors(tx, said, members)
+	}
+	if len(minors) > 0 && len(minors) < len(users) {
+		adults := slices.DeleteFunc(slices.Clone(users), func(user string) bool { return slices.Contains(minors, user) })
+		if _, err := addMembers(tx, JoinEvent(adults), pb.Role_MEMBER, how, by, adults, false); err != nil {
+			return err
+		}
+		said = JoinEvent(minors)
+		users = minors
+	}
+	_, err := addMembers(tx, said, pb.Role_MEMBER, how, by, users, len(minors) > 0)
 	return err
 }
 
-func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
+// JoinEvent returns the event that announces new members.
+func JoinEvent(users []string) proto.Message {
+	if len(users) == 1 {
+		return &pb.MemberJoined{UserId: users[0]}
+	}
+	return &pb.MembersJoined{UserIds: users}
+}
+
+// isTooLarge reports whether that many members make the conversation large.
+func isTooLarge(v entity.Viewer, members int) bool {
+	return members > largeAbove.Of(v) && !Of(v).Encrypted // Every device must receive encrypted messages.
+}
+
+func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admission_How, by uint32, users []string, concealed bool) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins, info.PublicFrom)
 	if info.HistoryHidden {
@@ -53,13 +81,15 @@ func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admissio
 	joinEvent := uint64(0)
 	switch {
 	case info.Large:
-	case int(info.Members) > largeAbove.Of(tx) && !info.Encrypted: // Every device must receive encrypted messages.
+	case isTooLarge(tx, int(info.Members)):
 		seq = tx.EmitAnonymous(&pb.BecameLarge{}) // Emit before setting Large, so that all members receive it.
 		info = Info.Edit(tx)
 		info.Large = true
 		Info.Put(tx, info)
 	case said != nil:
-		concealMinors(tx, said)
+		if concealed {
+			concealMinors(tx, said)
+		}
 		seq = tx.Emit(said)
 		joinEvent = seq
 		recordJoin(tx, seq, how, users)
@@ -262,8 +292,14 @@ func RemoveMember(tx *entity.Tx, said proto.Message, user string) {
 	} else if !removed && !HidesMembers(tx) {
 		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LEFT, UserId: user})
 	}
-	concealMinors(tx, said)
+	concealed := len(hiddenMinors(tx, said, int(Of(tx).Members))) > 0
+	if concealed {
+		concealMinors(tx, said)
+	}
 	seq := tx.EmitLast(said, key.User)
+	if concealed && Of(tx).Large { // Moderators are not listed here, so each subscriber reads the event or its hole from the log.
+		tx.SignalSubscribers(&pb.AccessChanged{})
+	}
 	recordExit(tx, seq, said)
 	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBER_LEFT, seq, user)
 	info := Info.Edit(tx)

@@ -18,36 +18,39 @@ const ordinaryMembers = 0
 // Moderators see everyone, because they must be able to remove any member. So do the members of a small private group
 // or an encrypted one, who must know who reads their messages.
 func HidesMinorsFrom(v entity.Viewer, m *pb.Member) bool {
-	return hidesMinors(v) && LocalRights(v, m)&ModeratorRights == 0
+	return hidesMinors(v, int(Of(v).Members)) && LocalRights(v, m)&ModeratorRights == 0
 }
 
-func hidesMinors(v entity.Viewer) bool {
+func hidesMinors(v entity.Viewer, members int) bool {
 	info := Of(v)
 	hasStrangers := info.Type == pb.Conversation_TRIBE || info.ParentId != 0 || info.PublicFrom != 0 || info.Username != "" ||
-		info.JoinRule == pb.JoinRule_OPEN || info.JoinRule == pb.JoinRule_BY_REQUEST || int(info.Members) > MaxAcquainted.Of(v)
+		info.JoinRule == pb.JoinRule_OPEN || info.JoinRule == pb.JoinRule_BY_REQUEST || members > MaxAcquainted.Of(v)
 	return hasStrangers && !info.Encrypted
 }
 
-// concealMinors hides the next event, whose body is said, from ordinary members if it names a minor whom they may not
-// list. The minor's friends do not get it either, because deciding that would take an ask for each member.
-func concealMinors(tx *entity.Tx, said proto.Message) {
-	named := namedMembers(said)
-	if len(named) == 0 || !hidesMinors(tx) {
-		return
+// hiddenMinors returns the users in said whom ordinary members may not list if the conversation has that many members.
+func hiddenMinors(tx *entity.Tx, said proto.Message, members int) (minors []string) {
+	if !hidesMinors(tx, members) {
+		return nil
 	}
 	var asks []*pb.PersonStatusRequest
-	for _, id := range named {
+	for _, id := range namedMembers(said) {
 		if m, _ := Member(tx, id); m.GetRole() < pb.Role_ADMIN && !entity.IsAutomated(id) {
 			asks = append(asks, &pb.PersonStatusRequest{UserId: id})
 		}
 	}
-	hasMinor := false
-	for _, one := range entity.AskAll[*pb.PersonStatusResponse](tx, asks) {
-		hasMinor = hasMinor || one.Err != nil || one.Reply.Minor
+	for i, one := range entity.AskAll[*pb.PersonStatusResponse](tx, asks) {
+		if one.Err != nil || one.Reply.Minor {
+			minors = append(minors, asks[i].UserId)
+		}
 	}
-	if !hasMinor {
-		return
-	}
+	return minors
+}
+
+// concealMinors hides the next event, whose body is said, from ordinary members. The friends of the minors that it names
+// do not get it either, because deciding that would take an ask for each member.
+func concealMinors(tx *entity.Tx, said proto.Message) {
+	named := namedMembers(said)
 	Hidden.Put(tx, pb.HiddenMessageKey{Member: ordinaryMembers, Seq: tx.Head().Seq + 1}, &pb.HiddenMessage{})
 	tx.RestrictNext(func(user uint64) bool {
 		m, _ := Members.Get(tx, pb.MemberKey{User: user})

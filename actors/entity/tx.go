@@ -270,6 +270,7 @@ func (tx *Tx) EmitLast(body proto.Message, user uint64) uint64 {
 
 // RestrictNext delivers the next event only to the listed users of its audience for whom keep is true. The ReadScope of
 // everyone else must hide the event, because their sessions read it from the log once they notice the gap.
+// An audience of subscribers lists only the user of EmitLast.
 func (tx *Tx) RestrictNext(keep func(user uint64) bool) { tx.restrict = keep }
 
 // newEvent returns an event or a signal with its author and audience.
@@ -278,7 +279,11 @@ func (tx *Tx) newEvent(t *EventType, body proto.Message) *Event {
 	e := &Event{Ref: tx.ref, At: tx.now.UnixMilli(), Type: t, Body: body, Audience: rules.Audience(tx), Imported: tx.isImport}
 	if keep := tx.restrict; keep != nil {
 		tx.restrict = nil
-		e.Audience = &Audience{Users: slices.DeleteFunc(slices.Clone(e.Audience.Users), func(user uint64) bool { return !keep(user) })}
+		users := slices.Clone(e.Audience.Users)
+		if e.Audience.Subscribers && tx.lastFor != 0 {
+			users = []uint64{tx.lastFor}
+		}
+		e.Audience = &Audience{Users: slices.DeleteFunc(users, func(user uint64) bool { return !keep(user) })}
 	}
 	redaction := RedactNone
 	if rules.Redaction != nil {

@@ -42,3 +42,47 @@ func TestGroups_EventsNameNoMinorToStrangers(t *testing.T) {
 		}
 	}
 }
+
+func TestGroups_AdultsAddedWithAMinorAreAnnounced(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	owner, stranger, minor, bob, dan := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia"), s.SignUp("bob"), s.SignUp("dan")
+	s.correctToMinor(minor)
+	for _, c := range []entity.Caller{minor, bob, dan} {
+		s.saveContact(c, owner)
+	}
+	group := s.CreateGroup(owner)
+	s.Join(stranger, group)
+	var events []*entity.Event
+	s.OnEvent = func(e *entity.Event) {
+		if e.Ref.ID == group && e.Seq != 0 {
+			events = append(events, e)
+		}
+	}
+	if added := s.invite(owner, group, "bob", "mia", "dan").UserIds; len(added) != 3 {
+		t.Fatalf("added %v, want all three", added)
+	}
+	joiners := func(e *entity.Event) []string {
+		if one, ok := e.Body.(*pb.MemberJoined); ok {
+			return []string{one.UserId}
+		}
+		several, _ := e.Body.(*pb.MembersJoined)
+		return several.GetUserIds()
+	}
+	pol, _ := policy.Profile("dev")
+	adults := []string{"bob", "dan"}
+	for who, want := range map[entity.Caller][]string{owner: {"bob", "dan", "mia"}, stranger: adults, bob: adults} {
+		var live, replayed []string
+		for _, e := range events {
+			if slices.Contains(e.Audience.Users, who.Number) {
+				live = append(live, joiners(e)...)
+			}
+		}
+		for _, e := range s.Registry.Replay(s.Rows(), events[0].Ref, who, &pol, events[0].Seq-1, len(events)).Events {
+			replayed = append(replayed, joiners(e)...)
+		}
+		if !slices.Equal(live, want) || !slices.Equal(replayed, want) {
+			t.Errorf("%s sees %v join live, and %v in the log, want %v", who.User, live, replayed, want)
+		}
+	}
+}

@@ -57,7 +57,7 @@ type conversationModel struct {
 	expired       map[uint64]bool          // messages that have expired
 	edits         map[uint64]uint64        // maps an edit's seq to its message's seq
 	deleted       map[string]map[uint64]bool
-	aboutMinor    []uint64 // the events in which a minor joins or leaves, which members may not get
+	concealed     map[uint64][]string // the users involved in an event that ordinary members do not get, by seq
 
 	channel     bool
 	large       bool
@@ -135,6 +135,7 @@ func (o *oracle) conversation(ref entity.Ref) *conversationModel {
 			since: map[string]uint64{}, viewed: map[string]uint64{}, views: map[uint64]uint32{},
 			read: map[string]uint64{}, joinedAt: map[string]uint64{}, numbers: map[string]uint32{}, deleteCounts: map[string]int{},
 			clears:    map[string]clearModel{},
+			concealed: map[uint64][]string{},
 			reactions: map[uint64]map[string]reaction{}, pins: map[uint64]uint64{}, copies: map[uint64]forwardSource{},
 			questions: map[uint64]*question{}, encryption: encryptionModel{acked: map[string]uint64{}},
 			rights:        newRightsModel(),
@@ -568,7 +569,7 @@ func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page ent
 		if hole, ok := e.Body.(*pb.Hole); ok {
 			for seq := at + 1; seq <= e.Seq; seq++ {
 				hasUnknownAuthor := t.isChatThread() && t.messages[seq] == nil // A thread hides events by their author.
-				if t.mayRead(user, seq) && !t.expired[seq] && !hasUnknownAuthor && !slices.Contains(t.aboutMinor, seq) {
+				if t.mayRead(user, seq) && !t.expired[seq] && !hasUnknownAuthor && !t.conceals(user, seq) {
 					return fmt.Sprintf("a hole covers event %d, which they may read", seq)
 				}
 			}

@@ -131,12 +131,8 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 	if !large && !gone {
 		want = t.audience(e.Seq)
 	}
-	isAboutMinor := o.namesMinor(e)
-	if isAboutMinor {
-		t.aboutMinor = append(t.aboutMinor, e.Seq)
-		want = slices.DeleteFunc(want, func(user uint64) bool { return !slices.Contains(e.Audience.Users, user) })
-	}
-	if e.Audience.Subscribers != (large && !gone) && !isAboutMinor || !slices.Equal(e.Audience.Users, want) {
+	concealed := o.recordConcealed(t, e, large)
+	if !concealed && (e.Audience.Subscribers != (large && !gone) || !slices.Equal(e.Audience.Users, want)) {
 		o.w.fail("%s: event %d (%s) has the wrong recipients: users %v, subscribers: %v; the conversation is large: %v, its members are %v",
 			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Subscribers, large, t.audience(e.Seq))
 	}
@@ -153,7 +149,7 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 			continue
 		}
 		hears := e.Audience.Subscribers || slices.Contains(e.Audience.Users, number)
-		if hears != may && (hears || !isAboutMinor) {
+		if hears != may && (hears || !concealed) {
 			o.w.fail("%s: subscriber %s, event %d (%s): received = %v, but may read = %v", t.ref, user, e.Seq, e.Type.Name, hears, may)
 		}
 		if e.IsLastFor(number) {
@@ -165,9 +161,9 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 	}
 }
 
-// namesMinor reports whether a user who is or was a minor joins or leaves with e. The oracle lets the server choose which
-// members get such an event.
-func (o *oracle) namesMinor(e *entity.Event) bool {
+// recordConcealed reports whether only users who are or were minors join or leave with e, and it has exactly the
+// recipients of a concealed event: the users involved and the moderators or, if large is true, the user who leaves.
+func (o *oracle) recordConcealed(t *conversationModel, e *entity.Event, large bool) bool {
 	var named []string
 	switch b := e.Body.(type) {
 	case *pb.MembersJoined:
@@ -175,7 +171,39 @@ func (o *oracle) namesMinor(e *entity.Event) bool {
 	case *pb.MemberJoined, *pb.MemberLeft, *pb.MemberRemoved:
 		named = []string{b.(interface{ GetUserId() string }).GetUserId()}
 	}
-	return slices.ContainsFunc(named, func(user string) bool { return o.everMinor[entity.User(e.Ref.Tenant, user)] })
+	isAdult := func(user string) bool { return !o.everMinor[entity.User(e.Ref.Tenant, user)] }
+	if len(named) == 0 || slices.ContainsFunc(named, isAdult) || t.encryption.on {
+		return false
+	}
+	involved := append(slices.Clone(named), e.By)
+	var want []uint64
+	for user := range t.members {
+		isListed := !large && t.isMember(user) && (slices.Contains(involved, user) || t.seesMinors(user))
+		if isListed || slices.Contains(named, user) {
+			want = append(want, entity.UserNumber(t.ref.Tenant, user))
+		}
+	}
+	slices.Sort(want)
+	if e.Audience.Subscribers || !slices.Equal(e.Audience.Users, want) {
+		return false
+	}
+	t.concealed[e.Seq] = involved
+	return true
+}
+
+// conceals reports whether the user may get a hole for an event in which a minor joins or leaves.
+func (t *conversationModel) conceals(user string, seq uint64) bool {
+	involved, ok := t.concealed[seq]
+	return ok && !slices.Contains(involved, user) && !t.seesMinors(user)
+}
+
+// seesMinors reports whether the user has any right of a moderator.
+func (t *conversationModel) seesMinors(user string) bool {
+	rights := []pb.Right_Kind{
+		pb.Right_APPROVE, pb.Right_DELETE_MESSAGES, pb.Right_RESTRICT, pb.Right_BAN,
+		pb.Right_SEE_LOG, pb.Right_CHANGE_SETTINGS, pb.Right_MANAGE_ROLES,
+	}
+	return slices.ContainsFunc(rights, func(right pb.Right_Kind) bool { return t.can(user, right, t.roles[user] >= pb.Role_ADMIN) })
 }
 
 // disconnect ends all subscriptions.

@@ -275,7 +275,7 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 // mustSync reports whether a sync must contain an event. A user who has just left a page or a tribe may still read its
 // public posts, but the dialog is about to disappear, so the sync can omit them.
 func (t *conversationModel) mustSync(user string, seq uint64) bool {
-	return t.mayRead(user, seq) && (t.isMember(user) || !t.hasPosts()) && !slices.Contains(t.aboutMinor, seq)
+	return t.mayRead(user, seq) && (t.isMember(user) || !t.hasPosts()) && !t.conceals(user, seq)
 }
 
 // applyToDevice changes the device's copy in the same way as a client.

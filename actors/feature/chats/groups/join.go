@@ -178,12 +178,8 @@ func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 		recordReturn(tx, user)
 	}
 	var said proto.Message
-	switch {
-	case conversation.HidesMembers(tx):
-	case len(users) == 1:
-		said = &pb.MemberJoined{UserId: users[0]}
-	default:
-		said = &pb.MembersJoined{UserIds: users}
+	if !conversation.HidesMembers(tx) {
+		said = conversation.JoinEvent(users)
 	}
 	if err := conversation.Admit(tx, said, w.how, by, users...); err != nil {
 		return err
