@@ -5,14 +5,17 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
+
+	"kith.example/actors/pb"
 )
 
-// A CachedQuery asks the same question of many conversations, and keeps a value of type T for each answer. An answer
-// must depend only on the caller, the policy and the conversation's own rows, or its handler must call MarkVolatile.
+// A CachedQuery asks the same question of many entities of one kind, and keeps a value of type T for each answer. An answer
+// must depend only on the caller, the policy and the entity's own rows, or its handler must call MarkVolatile.
 type CachedQuery[Resp proto.Message, T any] struct {
 	Name    string   // identifies the values in the ResultCache
 	Version string   // encodes the other inputs of Request and Value; values of another version are discarded
 	IDs     []uint64 // the conversations in ascending order; must never be modified
+	OfUsers bool     // IDs has user numbers instead
 
 	Wanted  func(i int) bool // whether the caller needs the value of IDs[i]
 	Request func(id uint64) proto.Message
@@ -73,7 +76,7 @@ func (c *CachedQuery[Resp, T]) refresh(v *View, old CachedAnswers[T], since Revi
 	a.version = c.Version
 	a.Asked = 0
 	ask, outdated := c.findChanged(v, a.states, since)
-	refOf := func(i int) Ref { return Conversation(v.ref.Tenant, c.IDs[i]) }
+	refOf := func(i int) Ref { return c.refOf(v, c.IDs[i]) }
 	now, answer := v.askChanged(ChangeQuery{
 		Refs: func(yield func(Ref) bool) {
 			for _, i := range ask {
@@ -116,7 +119,7 @@ func (c *CachedQuery[Resp, T]) refresh(v *View, old CachedAnswers[T], since Revi
 func (c *CachedQuery[Resp, T]) findChanged(v *View, states []answerState, since Revisions) (ask, outdated []int) {
 	own := since.Of(v.ref)
 	for i, id := range c.IDs {
-		ref := Conversation(v.ref.Tenant, id)
+		ref := c.refOf(v, id)
 		reusable := states[i] == answerReusable
 		switch {
 		case reusable && !v.sharesStore(ref):
@@ -129,6 +132,13 @@ func (c *CachedQuery[Resp, T]) findChanged(v *View, states []answerState, since 
 		}
 	}
 	return ask, outdated
+}
+
+func (c *CachedQuery[Resp, T]) refOf(v *View, id uint64) Ref {
+	if c.OfUsers {
+		return Ref{v.ref.Tenant, pb.Kind_USER, id}
+	}
+	return Conversation(v.ref.Tenant, id)
 }
 
 func answerStateOf(q *PendingAsk) answerState {

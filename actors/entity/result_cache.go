@@ -54,6 +54,20 @@ func DeriveFromDialogs[T any](v *View, name string, update func(old T, since uin
 	return value
 }
 
+// DeriveFromUser returns a value that depends only on the rows of v's user, and keeps it in the ResultCache under name.
+// It calls derive unless the user is known to be unwritten. derive returns the value, which must not be modified, and
+// its size. Only queries may call it.
+func DeriveFromUser[T any](v *View, name string, derive func() (value T, bytes int)) T {
+	cached := v.cachedResult(name)
+	since := cached.revisions.Of(v.ref)
+	if old, ok := cached.value.(T); ok && since <= v.revision() && v.unchangedSince(v.ref, since) {
+		return old
+	}
+	value, size := derive()
+	v.cacheResult(name, value, size, SameRevision(v.revision()))
+	return value
+}
+
 // dialogsTable is the table's part of a row key.
 var dialogsTable = tableKey(nil, TableBy[pb.DialogKey]().core.num)
 

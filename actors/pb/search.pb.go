@@ -650,7 +650,7 @@ type SearchNamesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
 	Conversations []*FoundConversation   `protobuf:"bytes,2,rep,name=conversations,proto3" json:"conversations,omitempty"`
-	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page. Each page scans up to 1,000 names and may have no matches.
+	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page. An earlier page may have no matches.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

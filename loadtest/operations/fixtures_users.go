@@ -29,7 +29,7 @@ var userFixtures = []fixture{
 		custom("Dialogs.Sync no change", func(s *site, _ string) { s.sync(s.vars["token"]) }).after(receive, catchUp),
 		find("Search.Messages", `filter {words: "zebra"}`, "zebra"),
 		miss("Search.Messages", `filter {words: "zzzzzz"}`, "found"),
-		find("Search.Names", `words: "zoe"`, `"$peer"`),
+		find("Search.Names", `words: "zoe"`, `"$peer"`).after(receive),
 		call("Search.Frequent", "", `"people":[{`).after(receive),
 		call("Catchup.Overview", "", `"dialogs":[{`).after(receive),
 		call("Messages.Send", "$chat "+hello, "seq"),

@@ -120,8 +120,8 @@ func TestContacts_FindsNameAmongThousand(t *testing.T) {
 	for i := range 1000 {
 		s.saveContact(ann, s.SignUp(fmt.Sprint("person", i)))
 	}
-	if page := do[*pb.SearchNamesResponse](s, ann, "Search.Names", &pb.SearchNamesRequest{Words: "nobody"}); page.Cursor == "" {
-		t.Error("there is no next page")
+	if page := do[*pb.SearchNamesResponse](s, ann, "Search.Names", &pb.SearchNamesRequest{Words: "nobody"}); page.Cursor != "" {
+		t.Error("the search needs more than one page")
 	}
 }
 

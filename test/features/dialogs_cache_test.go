@@ -30,6 +30,7 @@ func TestDialogs_CachedResultsEqualComputed(t *testing.T) {
 		&pb.MissedOverviewRequest{},
 		&pb.FrequentRequest{},
 		&pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: "word1"}},
+		&pb.SearchNamesRequest{Words: "word1"},
 	}
 	for range 300 {
 		s.changeRandomChat(rng, alice, chats)
@@ -66,6 +67,8 @@ func (s *server) changeRandomChat(rng *rand.Rand, me entity.Caller, chats []part
 		{me, "Dialogs.SetArchived", &pb.SetArchivedRequest{ConversationId: id, Archived: on}},
 		{me, "Dialogs.SetHidden", &pb.SetHiddenRequest{ConversationId: id, Hidden: on}},
 		{me, "Dialogs.SetPinned", &pb.SetPinnedRequest{ConversationId: id, Place: rng.Uint32N(3)}},
+		{chat.partner, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: new(text.GetText().Text)}},
+		{chat.partner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, Name: new(text.GetText().Text)}},
 		{me, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}},
 		{me, "Groups.Join", &pb.JoinRequest{ConversationId: id}},
 		{me, "Groups.Join", &pb.JoinRequest{ConversationId: id}},

@@ -14,10 +14,11 @@ import (
 	"kith.example/actors/user"
 )
 
-// Search.Names covers only the caller's own chats and contacts, so it needs no index. Each name is read from its entity.
+// Search.Names covers only the caller's own chats and contacts, so it needs no index. Each result is read from its entity,
+// and name_filter.go skips the names that cannot match.
 
 const (
-	// pageNames limits the names scanned per page, to about 20 ms of work.
+	// pageNames limits the cards and titles read per page, to about 20 ms of work.
 	pageNames = 1000
 	// rowsOfName is an upper bound on the caller's rows read per name: dialog, contact, friendship, block
 	// and privacy rules.
@@ -37,6 +38,7 @@ const (
 type nameCandidate struct {
 	list, number uint64 // cursor position
 	userID       string // empty for a conversation, whose ID is number
+	contactName  string
 
 	person *pb.PersonItem
 	group  *pb.FoundConversation
@@ -56,7 +58,8 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	} else if !ok {
 		return nil, entity.ErrInvalidCursor
 	}
-	all, next := candidatesAfter(v, place[0], place[1])
+	loosely, _ := parseName(req.Words, true) // Already validated above.
+	all, next := likelyCandidates(v, place[0], place[1], loosely.Words())
 	owner := place[2]
 	username := strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(req.Words)), "@")
 	var first []nameCandidate
@@ -74,7 +77,6 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	}
 	resp := named(all, exactly, next, owner)
 	if len(resp.People)+len(resp.Conversations) == 0 && req.Cursor == "" {
-		loosely, _ := parseName(req.Words, true) // Already validated above.
 		resp = named(all, loosely, next, owner)
 	}
 	return resp, nil
@@ -92,10 +94,10 @@ func namesPerPage(v *entity.View) int {
 	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/rowsOfName)
 }
 
-// candidatesAfter returns one page of the caller's dialogs, contacts and friends, without duplicates. next
+// candidatesAfter returns up to limit of the caller's dialogs, contacts and friends, without duplicates. next
 // is the last entry scanned, or nil at the end.
-func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, next *nameCandidate) {
-	left := namesPerPage(v)
+func candidatesAfter(v *entity.View, list, after uint64, limit int) (all []nameCandidate, next *nameCandidate) {
+	left := limit
 	take := func(k nameCandidate, wanted bool) bool {
 		if wanted {
 			all = append(all, k)
@@ -116,7 +118,7 @@ func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, n
 	}
 	if list == amongContacts {
 		for key, c := range user.Contacts.ScanAfter(v, nil, pb.SavedContactKey{User: after}) {
-			if !take(nameCandidate{list: list, number: key.User, userID: c.UserId}, true) {
+			if !take(nameCandidate{list: list, number: key.User, userID: c.UserId, contactName: c.FirstName + " " + c.LastName}, true) {
 				return all, next
 			}
 		}
@@ -173,14 +175,19 @@ func named(all []nameCandidate, words *text.Query, next *nameCandidate, owner ui
 }
 
 func nameMatches(p *pb.PersonItem, words *text.Query) bool {
-	_, has := words.Match(strings.Join([]string{
+	_, has := words.Match(namesOf(p))
+	return has
+}
+
+// namesOf returns the searchable names on a card.
+func namesOf(p *pb.PersonItem) string {
+	return strings.Join([]string{
 		p.GetFirstName(),
 		p.GetLastName(),
 		p.GetUsername(),
 		p.GetContactName().GetFirstName(),
 		p.GetContactName().GetLastName(),
-	}, " "))
-	return has
+	}, " ")
 }
 
 func title(v *entity.View, _ *pb.SearchTitleRequest) (*pb.FoundConversation, error) {

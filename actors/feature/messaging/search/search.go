@@ -3,8 +3,8 @@
 // Package text tokenizes and matches text. index.go maintains the inverted index, scanner.go finds
 // candidate messages in it, and within.go loads them with the caller's visibility. comments.go
 // searches threads, and search.go merges the results of all dialogs into pages. vocabulary.go skips
-// the dialogs that cannot match. names.go searches by name, and frequent.go ranks frequently used
-// conversations.
+// the dialogs that cannot match. names.go and name_filter.go search by name, and frequent.go ranks
+// frequently used conversations.
 package search
 
 import (

@@ -87,6 +87,15 @@ func hasWord(vocabulary []byte, w *text.Word) bool {
 	return false
 }
 
+// appendTerms adds the terms of s to a vocabulary. It overwrites buffer.
+func appendTerms(vocabulary []byte, buffer *text.Terms, s string) []byte {
+	buffer.SplitAndJoin(s)
+	for i := range buffer.Len() {
+		vocabulary = append(append(vocabulary, byte(len(buffer.At(i)))), buffer.At(i)...)
+	}
+	return vocabulary
+}
+
 // vocabularyOf returns the terms of the messages that the caller can read, or false if the chat is too long, or if its
 // own rows do not determine those messages.
 func vocabularyOf(v *entity.View) (vocabulary []byte, ok bool) {
@@ -112,10 +121,7 @@ func vocabularyOf(v *entity.View) (vocabulary []byte, ok bool) {
 		searchable := textOf(messageIn(body).GetContent())
 		cost += uint64(max(0, len(body)-len(searchable))) + anyQuery.Cost(searchable)
 		if cost <= maxVocabularyCost {
-			terms.SplitAndJoin(searchable)
-			for i := range terms.Len() {
-				vocabulary = append(append(vocabulary, byte(len(terms.At(i)))), terms.At(i)...)
-			}
+			vocabulary = appendTerms(vocabulary, &terms, searchable)
 		}
 		ok = cost <= maxVocabularyCost && len(vocabulary) <= maxVocabularyBytes
 		return ok
