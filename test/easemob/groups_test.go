@@ -135,6 +135,26 @@ func TestGroups_ListsReflectWritesImmediately(t *testing.T) {
 	}
 }
 
+func TestGroups_NumberedPagesMatchWholeList(t *testing.T) {
+	g := newTestChat(t, "chatgroups", "groupid", `{"groupname":"Shop","public":true,"owner":"ann","members":["bob","cat","dan"]}`)
+	userAt := func(page reply, i int) string {
+		return page.get(fmt.Sprintf("data.%d.member", i)) + page.get(fmt.Sprintf("data.%d.owner", i))
+	}
+	const members = 4
+	all := g.rest("GET "+g.path+"/users", "").want(200, `{"count":4}`)
+	for size := 1; size <= members; size++ {
+		for skip := 0; skip <= members+size; skip += size {
+			count := max(0, min(size, members-skip))
+			page := g.rest(fmt.Sprintf("GET %s/users?pagesize=%d&pagenum=%d", g.path, size, 1+skip/size), "").want(200, fmt.Sprintf(`{"count":%d}`, count))
+			for i := range count {
+				if got, want := userAt(page, i), userAt(all, skip+i); got != want {
+					t.Errorf("member %d in pages of %d is %s, want %s", skip+i, size, got, want)
+				}
+			}
+		}
+	}
+}
+
 func TestGroups_Mutes(t *testing.T) { newTestGroup(t).checkMutes("group_member", "Messages.Send") }
 
 // checkMutes tests the mute endpoints. send is the native method that sends a message to the chat.

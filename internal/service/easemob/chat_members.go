@@ -27,7 +27,7 @@ func listMembers(r *request, c chat) (any, error) {
 	if r.query("version") == "v3" { // The Java SDK uses this undocumented form, which returns plain usernames.
 		return pageByCursor(r, c.members)
 	}
-	users, err := pageByNumber(r, c.members)
+	users, err := c.memberPage(numberedPage(r))
 	return listResponse(affiliations(c, users)), err
 }
 

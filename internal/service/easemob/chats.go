@@ -39,6 +39,7 @@ type chat interface {
 	dissolve() error
 
 	members(cursor string, limit uint32) (users []string, next string, err error)
+	memberPage(skip, size int) ([]string, error)
 	admins() ([]string, error)
 	setRole(user string, role pb.Role) error
 	bans() ([]string, error)
@@ -306,12 +307,21 @@ func pageByCursor[T any](r *request, read pageReader[T]) (any, error) {
 	return resp, err
 }
 
-// pageByNumber returns the page that the parameters pagenum and pagesize select. Native lists have only
-// cursors, so it also reads the earlier pages.
+// pageByNumber returns the page that the parameters pagenum and pagesize select.
 func pageByNumber[T any](r *request, read pageReader[T]) ([]T, error) {
-	size := r.queryInt("pagesize", maxChatPage, maxChatPage)
-	skip := size * (r.queryInt("pagenum", 1, maxCollectedItems+1) - 1)
-	items, _, err := collectPages("", min(skip+size, maxCollectedItems), read)
+	skip, size := numberedPage(r)
+	return readPage(read, "", skip, size)
+}
+
+// numberedPage returns the offset and size that the parameters pagenum and pagesize select.
+func numberedPage(r *request) (skip, size int) {
+	size = r.queryInt("pagesize", maxChatPage, maxChatPage)
+	return size * (r.queryInt("pagenum", 1, maxCollectedItems+1) - 1), size
+}
+
+// readPage returns size items that start skip items after cursor. It also reads the skipped items.
+func readPage[T any](read pageReader[T], cursor string, skip, size int) ([]T, error) {
+	items, _, err := collectPages(cursor, min(skip+size, maxCollectedItems), read)
 	return items[min(skip, len(items)):], err
 }
 

@@ -221,6 +221,18 @@ func (g *groupChat) members(cursor string, limit uint32) (users []string, next s
 	return users, page.GetCursor(), err
 }
 
+func (g *groupChat) memberPage(skip, size int) ([]string, error) {
+	if skip == 0 {
+		return readPage(g.members, "", 0, size)
+	}
+	// Find the cursor after the last skipped member. A node that is not yet upgraded skips nobody.
+	before, err := asTenant[*pb.GroupMembersResponse](g.r, &pb.GroupMembersRequest{ConversationId: g.id, Skip: uint32(min(skip, maxCollectedItems) - 1), Limit: 1})
+	if err != nil || before.Cursor == "" {
+		return nil, err
+	}
+	return readPage(g.members, before.Cursor, skip-1-int(before.Skipped), size)
+}
+
 func (g *groupChat) admins() (users []string, err error) {
 	// The tenant's largest page fits the highest max_admins.
 	page, err := asTenant[*pb.GroupMembersResponse](g.r, &pb.GroupMembersRequest{ConversationId: g.id, Admins: true, Limit: maxChatPage})
@@ -253,10 +265,9 @@ func (g *groupChat) unban(user string) error {
 	return runAsTenant(g.r, &pb.UnbanRequest{ConversationId: g.id, UserId: user})
 }
 
-// mutes reads all members, so that groups need no index of their muted members.
 func (g *groupChat) mutes() ([]chatMute, error) {
 	all, _, err := collectPages("", maxCollectedItems, func(cursor string, limit uint32) (mutes []chatMute, next string, err error) {
-		page, err := asTenant[*pb.GroupMembersResponse](g.r, &pb.GroupMembersRequest{ConversationId: g.id, Cursor: cursor, Limit: limit})
+		page, err := asTenant[*pb.GroupMembersResponse](g.r, &pb.GroupMembersRequest{ConversationId: g.id, Cursor: cursor, Limit: limit, Restricted: true})
 		for _, m := range page.GetMembers() {
 			if m.Role != pb.Role_OWNER && slices.Contains(m.Restriction.GetDenies(), pb.Right_SEND) {
 				mutes = append(mutes, chatMute{m.UserId, cmp.Or(m.Restriction.Until, neverExpires)})

@@ -122,6 +122,10 @@ func (c *roomChat) members(cursor string, limit uint32) (users []string, next st
 	return users, page.GetCursor(), err
 }
 
+func (c *roomChat) memberPage(skip, size int) ([]string, error) {
+	return readPage(c.members, "", skip, size)
+}
+
 func (c *roomChat) admins() ([]string, error) { return c.usersWith(pb.RoomStatus_ADMIN) }
 
 func (c *roomChat) setRole(user string, role pb.Role) error {

@@ -811,7 +811,12 @@ type GroupMembersRequest struct {
 	// The page size. The tenant's policy sets the default and maximum. The tenant can request 500.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Returns only the owner and admins.
-	Admins        bool `protobuf:"varint,4,opt,name=admins,proto3" json:"admins,omitempty"`
+	Admins bool `protobuf:"varint,4,opt,name=admins,proto3" json:"admins,omitempty"`
+	// Starts the page this many members later, for numbered pages. At most 100,000, and only for the tenant.
+	Skip uint32 `protobuf:"varint,5,opt,name=skip,proto3" json:"skip,omitempty"`
+	// Returns only members who have a restriction, so a page can be short or empty. Only for the tenant, and not with
+	// `admins` or in a channel. During a rolling upgrade, the page can also have other members.
+	Restricted    bool `protobuf:"varint,6,opt,name=restricted,proto3" json:"restricted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -874,13 +879,29 @@ func (x *GroupMembersRequest) GetAdmins() bool {
 	return false
 }
 
+func (x *GroupMembersRequest) GetSkip() uint32 {
+	if x != nil {
+		return x.Skip
+	}
+	return 0
+}
+
+func (x *GroupMembersRequest) GetRestricted() bool {
+	if x != nil {
+		return x.Restricted
+	}
+	return false
+}
+
 type GroupMembersResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Members []*GroupMember         `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
 	// The cursor for the next page. Empty on the last page.
 	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Some members are missing, because a part of the server's cluster is unavailable.
-	Partial       bool `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
+	// Less than `skip` at the end of the list, or during a rolling upgrade.
+	Skipped       uint32 `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -934,6 +955,13 @@ func (x *GroupMembersResponse) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *GroupMembersResponse) GetSkipped() uint32 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
 }
 
 type GroupMember struct {
@@ -3653,16 +3681,21 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1a\n" +
 	"\busername\x18\x03 \x01(\tR\busername\"\x1a\n" +
-	"\x18SetGroupUsernameResponse\"\x84\x01\n" +
+	"\x18SetGroupUsernameResponse\"\xb8\x01\n" +
 	"\x13GroupMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x16\n" +
-	"\x06admins\x18\x04 \x01(\bR\x06admins\"|\n" +
+	"\x06admins\x18\x04 \x01(\bR\x06admins\x12\x12\n" +
+	"\x04skip\x18\x05 \x01(\rR\x04skip\x12\x1e\n" +
+	"\n" +
+	"restricted\x18\x06 \x01(\bR\n" +
+	"restricted\"\x96\x01\n" +
 	"\x14GroupMembersResponse\x122\n" +
 	"\amembers\x18\x01 \x03(\v2\x18.kith.api.v1.GroupMemberR\amembers\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x18\n" +
-	"\apartial\x18\x03 \x01(\bR\apartial\"\xa6\x03\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\x12\x18\n" +
+	"\askipped\x18\x04 \x01(\rR\askipped\"\xa6\x03\n" +
 	"\vGroupMember\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x11.kith.api.v1.RoleR\x04role\x12\x1b\n" +

@@ -7182,6 +7182,13 @@ export interface GroupMembersRequest {
   limit?: number;
   /** Returns only the owner and admins. */
   admins?: boolean;
+  /** Starts the page this many members later, for numbered pages. At most 100,000, and only for the tenant. */
+  skip?: number;
+  /**
+   * Returns only members who have a restriction, so a page can be short or empty. Only for the tenant, and not with
+   * `admins` or in a channel. During a rolling upgrade, the page can also have other members.
+   */
+  restricted?: boolean;
 }
 
 export interface GroupMembersResponse {
@@ -7190,6 +7197,8 @@ export interface GroupMembersResponse {
   cursor?: string;
   /** Some members are missing, because a part of the server's cluster is unavailable. */
   partial?: boolean;
+  /** Less than `skip` at the end of the list, or during a rolling upgrade. */
+  skipped?: number;
 }
 
 export interface GroupMember {
@@ -12922,7 +12931,7 @@ export interface SearchNamesRequest {
 export interface SearchNamesResponse {
   people?: PersonItem[];
   conversations?: FoundConversation[];
-  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
+  /** Empty on the last page. An earlier page may have no matches. */
   cursor?: string;
 }
 

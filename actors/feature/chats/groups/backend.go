@@ -14,6 +14,8 @@ const (
 	// maxTenantMembersPage limits a page of members for the tenant. Each member costs two reads, and
 	// step_reads can be as low as 2,000.
 	maxTenantMembersPage = 500
+	// maxMembersScanned limits the members that one page skips or filters. It fits the largest group.
+	maxMembersScanned = 100_000
 	// maxJoinedPage limits a page of Groups.Joined. Each group costs an ask, and query_asks can be as low
 	// as 200.
 	maxJoinedPage = 100
@@ -106,4 +108,54 @@ func joined(v *entity.View, req *pb.JoinedGroupsRequest) (*pb.JoinedGroupsRespon
 		}
 	}
 	return resp, nil
+}
+
+// checkTenantOptions validates the options of Groups.Members that only the tenant may use. A user could count hidden
+// members with them, or see restrictions.
+func checkTenantOptions(v *entity.View, req *pb.GroupMembersRequest) error {
+	isTenant := v.Caller().IsTenant()
+	switch {
+	case req.Skip > maxMembersScanned || req.Skip > 0 && !isTenant:
+		return entity.ErrFieldInvalid.With("skip", "requires a server key, and must be at most 100,000")
+	case req.Restricted && (!isTenant || req.Admins || conversation.HidesMembers(v)):
+		return entity.ErrFieldInvalid.With("restricted", "requires a server key, and cannot be used with admins or in a channel")
+	}
+	return nil
+}
+
+// skipMembers returns the position req.Skip members later, and how many members it passed. It reads only their keys.
+func skipMembers(v *entity.View, me *pb.Member, req *pb.GroupMembersRequest, after uint64) (last uint64, skipped uint32) {
+	last = after
+	if req.Skip == 0 {
+		return last, 0
+	}
+	v.Unlimited(func() {
+		for last = range listed(v, me, req.Admins, after) {
+			skipped++
+			if skipped == req.Skip {
+				return
+			}
+		}
+	})
+	return last, skipped
+}
+
+// restrictedMembers returns a page of the current members who have a restriction. It reads the Member rows in one scan,
+// which costs a fraction of a lookup for each current member.
+func restrictedMembers(v *entity.View, after uint64, limit int) (cards []*pb.GroupMember, cursor string) {
+	v.Unlimited(func() {
+		scanned := 0
+		for key, m := range conversation.Members.ScanAfter(v, nil, pb.MemberKey{User: after}) {
+			if scanned == maxMembersScanned || len(cards) == limit {
+				cursor = entity.Cursor(after)
+				return
+			}
+			scanned++
+			after = key.User
+			if conversation.RestrictionOf(v, m) != nil && conversation.CurrentMembers.Has(v, pb.CurrentMemberKey(key)) {
+				cards = append(cards, cardOf(v, m, true))
+			}
+		}
+	})
+	return cards, cursor
 }

@@ -22,14 +22,22 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	if err != nil {
 		return nil, err
 	}
+	if err := checkTenantOptions(v, req); err != nil {
+		return nil, err
+	}
 	if v.Caller().IsTenant() {
 		limit = max(limit, int(min(req.Limit, maxTenantMembersPage)))
+	}
+	resp := &pb.GroupMembersResponse{}
+	after, resp.Skipped = skipMembers(v, me, req, after)
+	if req.Restricted {
+		resp.Members, resp.Cursor = restrictedMembers(v, after, limit)
+		return resp, nil
 	}
 	checksAges := hidesMinors(v, me)
 	if checksAges {
 		limit = min(limit, entity.QueryAsks.Of(v)/2)
 	}
-	resp := &pb.GroupMembersResponse{}
 	var ids []string
 	last := uint64(0)
 	moderator := seesSanctions(v, me)

@@ -5906,12 +5906,19 @@ extension API {
         public var limit: Int
         /// Returns only the owner and admins.
         public var admins: Bool
+        /// Starts the page this many members later, for numbered pages. At most 100,000, and only for the tenant.
+        public var skip: Int
+        /// Returns only members who have a restriction, so a page can be short or empty. Only for the tenant, and not with
+        /// `admins` or in a channel. During a rolling upgrade, the page can also have other members.
+        public var restricted: Bool
 
-        public init(conversationId: UInt64 = 0, cursor: String = "", limit: Int = 0, admins: Bool = false) {
+        public init(conversationId: UInt64 = 0, cursor: String = "", limit: Int = 0, admins: Bool = false, skip: Int = 0, restricted: Bool = false) {
             self.conversationId = conversationId
             self.cursor = cursor
             self.limit = limit
             self.admins = admins
+            self.skip = skip
+            self.restricted = restricted
         }
 
         public init(from decoder: any Decoder) throws {
@@ -5920,6 +5927,8 @@ extension API {
             self.cursor = try json.decode("cursor", "")
             self.limit = try json.decode("limit", 0)
             self.admins = try json.decode("admins", false)
+            self.skip = try json.decode("skip", 0)
+            self.restricted = try json.decode("restricted", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -5928,6 +5937,8 @@ extension API {
             try json.encode("cursor", self.cursor, unless: "")
             try json.encode("limit", self.limit, unless: 0)
             try json.encode("admins", self.admins, unless: false)
+            try json.encode("skip", self.skip, unless: 0)
+            try json.encode("restricted", self.restricted, unless: false)
         }
     }
 
@@ -5937,11 +5948,14 @@ extension API {
         public var cursor: String
         /// Some members are missing, because a part of the server's cluster is unavailable.
         public var partial: Bool
+        /// Less than `skip` at the end of the list, or during a rolling upgrade.
+        public var skipped: Int
 
-        public init(members: [GroupMember] = [], cursor: String = "", partial: Bool = false) {
+        public init(members: [GroupMember] = [], cursor: String = "", partial: Bool = false, skipped: Int = 0) {
             self.members = members
             self.cursor = cursor
             self.partial = partial
+            self.skipped = skipped
         }
 
         public init(from decoder: any Decoder) throws {
@@ -5949,6 +5963,7 @@ extension API {
             self.members = try json.decode("members", [])
             self.cursor = try json.decode("cursor", "")
             self.partial = try json.decode("partial", false)
+            self.skipped = try json.decode("skipped", 0)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -5956,6 +5971,7 @@ extension API {
             try json.encode("members", self.members, unless: [])
             try json.encode("cursor", self.cursor, unless: "")
             try json.encode("partial", self.partial, unless: false)
+            try json.encode("skipped", self.skipped, unless: 0)
         }
     }
 
@@ -12510,7 +12526,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "4994211de42a2e65"
+    static let schemaVersion = "1fcbb7c91373fd6d"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
