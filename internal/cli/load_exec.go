@@ -57,5 +57,5 @@ func FindProgram(name string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("%s was not found in %s or in PATH; install it from the release, "+
-		"or run `make build` in the repository", name, dir)
+		"with `go install` as you did kith, or run `make build` in the repository", name, dir)
 }

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"kith.example/internal/server/servertest"
 	"kith.example/internal/service/easemob"
 )
 
@@ -40,9 +40,7 @@ const shopChat = `{"groupname":"Shop","name":"Shop","description":"Tea","public"
 // newBudgetApp returns an app with five users, a group and a room.
 func newBudgetApp(t *testing.T) (a *app, group, room string) {
 	t.Helper()
-	if now := time.Now().UTC(); now.Add(5*time.Minute).Day() != now.Day() {
-		t.Skip("the daily budgets would reset during the test")
-	}
+	servertest.StartAtNoon(t)
 	a = newApp(t)
 	a.users("ann", "bob", "cat", "dan", "eve")
 	group = a.rest("POST chatgroups", shopChat).want(200, "").get("data.groupid")

@@ -48,7 +48,7 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 	s.Close(t)
 
 	cfg := servertest.Config(t, s.Dir)
-	cfg.Clock = laterClock{host.SystemClock(), 40 * 24 * time.Hour}
+	cfg.Clock = servertest.Later(host.SystemClock(), 40*24*time.Hour)
 	cfg.Storage.MinFreeBytes = 1 << 60 // No new backup fits.
 	s, err := startWithConfig(t, cfg)
 	must(t, err)

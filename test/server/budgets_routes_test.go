@@ -9,6 +9,7 @@ import (
 
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/demo/fakemodel"
+	"kith.example/internal/server/servertest"
 )
 
 // readOnlyRoutes names the routes whose GET and HEAD requests store nothing.
@@ -49,7 +50,7 @@ var routeExemptions = map[string]string{
 // The test fails for a new HTTP route until the route refuses an account over budget, or has a named exemption.
 func TestBudget_CoversEveryRoute(t *testing.T) {
 	t.Parallel()
-	startAtNoon(t)
+	servertest.StartAtNoon(t)
 	fx := newAssistantFixture(t, fakemodel.New(), smallBudget, "assistants.ask.embedding_model=small")
 	ann := fx.clientFor(t, "ann")
 	sendUntilRefused(t, ann, fx.OpenDirect(t).String(), 6)
@@ -93,7 +94,7 @@ func isExemptRoute(method string, route httpapi.Route) bool {
 
 func TestBudget_AcceptedUploadsFinishButCannotGrow(t *testing.T) {
 	t.Parallel()
-	startAtNoon(t)
+	servertest.StartAtNoon(t)
 	s := startServer(t, t.TempDir(), smallBudget)
 	ann := s.clientFor(t, "ann")
 	content := []byte(strings.Repeat("x", 100))

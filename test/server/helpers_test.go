@@ -255,30 +255,10 @@ func (s *testServer) callWithToken(t *testing.T, token, method, request string) 
 func startServerLater(t *testing.T, dir string, by time.Duration, set ...string) *testServer {
 	t.Helper()
 	cfg := servertest.Config(t, dir, set...)
-	cfg.Clock = laterClock{host.SystemClock(), by}
+	cfg.Clock = servertest.Later(host.SystemClock(), by)
 	s, err := startWithConfig(t, cfg)
 	must(t, err)
 	return s
-}
-
-// startAtNoon sets the clock of the test's servers to the next noon in UTC, so that no daily budget resets during the test.
-func startAtNoon(t *testing.T) {
-	noon := time.Now().Truncate(24 * time.Hour).Add(36 * time.Hour)
-	servertest.UseClock(t, laterClock{host.SystemClock(), time.Until(noon) % (24 * time.Hour)})
-}
-
-// laterClock advances the uptime together with the wall clock, so that a server trusts the new time at once.
-type laterClock struct {
-	host.Clock
-	by time.Duration
-}
-
-func (c laterClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
-
-func (c laterClock) Status() host.ClockStatus {
-	status := c.Clock.Status()
-	status.Uptime += c.by
-	return status
 }
 
 // reverseProxy returns a proxy for the server's HTTP API, with which a test can change or drop responses.

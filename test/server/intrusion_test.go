@@ -57,7 +57,7 @@ func TestIntrusion_AttackRaisesEachAlert(t *testing.T) {
 	must(t, err)
 	t.Cleanup(func() { must(t, log.Close()) })
 	cfg := servertest.Config(t, s.Dir, set...)
-	cfg.Clock = laterClock{host.SystemClock(), time.Minute}
+	cfg.Clock = servertest.Later(host.SystemClock(), time.Minute)
 	restarted, err := servertest.StartWithLog(t, cfg, slog.New(slog.NewJSONHandler(log, nil)))
 	must(t, err)
 	s = &testServer{Server: restarted}

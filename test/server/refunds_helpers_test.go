@@ -58,7 +58,7 @@ func (se *seller) start(dir string, settings ...string) {
 	se.t.Helper()
 	started := se.provider.Now().UnixMilli()
 	cfg := servertest.Config(se.t, dir, append(settings, "payments.fake_url="+se.url)...)
-	cfg.Clock = laterClock{host.SystemClock(), time.Duration(se.ahead.Load())}
+	cfg.Clock = servertest.Later(host.SystemClock(), time.Duration(se.ahead.Load()))
 	demo := cfg.Tenants["demo"]
 	demo.Premium.StripeSecret = se.stripeKey
 	cfg.Tenants["demo"] = demo

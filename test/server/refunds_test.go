@@ -250,7 +250,7 @@ func TestRefunds_AdoptsSalesWithoutAMark(t *testing.T) {
 	se.ahead.Add(int64(2 * oneDay))
 	cfg := servertest.Config(t, se.s.Dir, "payments.fake_url="+se.url, "tenants.other.profile=dev")
 	delete(cfg.Tenants, "demo")
-	cfg.Clock = laterClock{se.s.Config.Clock, 2 * oneDay}
+	cfg.Clock = servertest.Later(se.s.Config.Clock, 2*oneDay)
 	_, err := startWithConfig(t, cfg)
 	must(t, err)
 	servertest.Eventually(t, "the sales of the removed tenant are refunded", func() bool {
@@ -434,7 +434,7 @@ func TestRefunds_RemovedTenantsBotOrders(t *testing.T) {
 	sh.s.Close(t)
 	cfg := servertest.Config(t, sh.s.Dir, sh.setting, "tenants.other.profile=dev")
 	delete(cfg.Tenants, "demo")
-	cfg.Clock = laterClock{host.SystemClock(), 8 * oneDay}
+	cfg.Clock = servertest.Later(host.SystemClock(), 8*oneDay)
 	_, err := startWithConfig(t, cfg)
 	must(t, err)
 	sh.awaitTotals(fakepayment.Totals{Charges: 2, Charged: 4000, Refunded: 2000, Customers: 1})
