@@ -24,8 +24,10 @@ func (c *skippingClock) later() host.Clock {
 }
 func (c *skippingClock) Now() time.Time           { return c.later().Now() }
 func (c *skippingClock) Status() host.ClockStatus { return c.later().Status() }
-func (c *skippingClock) Elapsed() time.Duration   { return c.Clock.Elapsed() + time.Duration(c.skipped.Load()) }
-func (c *skippingClock) skipDays(days int)        { c.skipped.Add(int64(days) * int64(24*time.Hour)) }
+func (c *skippingClock) Elapsed() time.Duration {
+	return c.Clock.Elapsed() + time.Duration(c.skipped.Load())
+}
+func (c *skippingClock) skipDays(days int) { c.skipped.Add(int64(days) * int64(24*time.Hour)) }
 
 func startSkippingServer(t *testing.T, set ...string) (*testServer, *skippingClock) {
 	if testing.Short() {
