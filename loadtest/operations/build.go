@@ -155,13 +155,13 @@ func (s *site) uploadImage(caller string) string {
 
 // consent makes a user an adult who agrees to the current version of each purpose.
 func (s *site) consent(user string, purposes ...string) {
-	s.call(user, "Ages.Declare", adult)
 	offered, _ := s.call(user, "Consents.List", "").message.Interface().(*pb.ListConsentsResponse)
 	for _, item := range offered.GetConsents() {
 		if slices.Contains(purposes, item.Purpose) {
 			s.call(user, "Consents.Give", "purpose: %q version: %d", item.Purpose, item.Version)
 		}
 	}
+	s.call(user, "Ages.Declare", adult)
 }
 
 // meetup returns the fields of a meetup that starts in a week.

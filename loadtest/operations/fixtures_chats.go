@@ -57,7 +57,7 @@ var chatFixtures = []fixture{
 		miss("Search.Within", `$chat filter {words: "zzzzzz"}`, "found"),
 		call("Catchup.Missed", "$chat from: 1", `"messages":`).by("user0"),
 		call("Groups.Activity", "$chat", `"items":[{`),
-		call("Imports.Find", `$chat source_ids: "0"`, `"imported_messages":`).by(tenant),
+		call("Imports.Find", `$chat source_ids: "0"`, `"seqs":[`).by(tenant),
 		call("Imports.Authors", "$chat", "Author"),
 		call("Messages.Send", "$chat "+hello, "seq"),
 		call("Messages.Edit", "$msg "+hello, "seq").after(sendMessage),

@@ -31,6 +31,8 @@ const (
 	// maxAttempts limits the retries of a call that meets backpressure, and retryPause separates them.
 	maxAttempts = 600
 	retryPause  = 100 * time.Millisecond
+	// ageNotNeeded is the answer to Ages.Declare of an older server, which asks for an age only where it requires one.
+	ageNotNeeded = "ages_disabled"
 	// maxBodyBytes limits a response that is not a method's reply, such as an export.
 	maxBodyBytes = 1 << 30
 )
@@ -160,10 +162,11 @@ func (s *site) call(caller, method, format string, args ...any) reply {
 func (s *site) send(token, method string, req, resp proto.Message) {
 	for attempt := 1; !s.failed(); attempt++ {
 		err := client.PostProto(s.ctx, s.server.HTTP, token, method, req, resp)
-		if err == nil {
+		rejected, ok := errors.AsType[*client.Error](err)
+		if err == nil || ok && rejected.Reason == ageNotNeeded {
 			return
 		}
-		if rejected, ok := errors.AsType[*client.Error](err); !ok || !rejected.Temporary || attempt == maxAttempts {
+		if !ok || !rejected.Temporary || attempt == maxAttempts {
 			s.fail(fmt.Errorf("%s: %w", method, err))
 			return
 		}
