@@ -275,7 +275,7 @@ func TestConfig_Invalid(t *testing.T) {
 func TestTranslations_AreComplete(t *testing.T) {
 	t.Parallel()
 	phrase := regexp.MustCompile(`(?:return|return "",|Message +=|phrase:) "([A-Z][^"]+)"`)
-	for _, file := range []string{"calls.go", "compose.go", "conversations.go", "security.go"} {
+	for _, file := range []string{"calls.go", "compose.go", "peek.go", "security.go"} {
 		source, err := os.ReadFile("../../../actors/feature/messaging/push/" + file)
 		must(t, err)
 		all := phrase.FindAllStringSubmatch(string(source), -1)
