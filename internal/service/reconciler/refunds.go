@@ -134,7 +134,11 @@ func (r *Reconciler) settleCheckout(ctx context.Context, p payment.Provider, ref
 	}
 	result.Charged = c.Amount
 	result.Currency = c.Currency
-	return returnAmount(ctx, p, c.Payment, c.Amount-max(refund.Spent, c.Spent), result) // After a restore, the mark can be newer.
+	spent := refund.Spent
+	if refund.Product == pb.Refund_PURCHASE { // After a restore, only the mark shows the delivery. An ad's order expects its own figure.
+		spent = max(spent, c.Spent)
+	}
+	return returnAmount(ctx, p, c.Payment, c.Amount-spent, result)
 }
 
 // settleSubscription cancels a subscription, and refunds the unused part of its last paid period.
