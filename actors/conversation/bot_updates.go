@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"slices"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -63,17 +65,23 @@ func appendMessageUpdates(updates []*pb.BotUpdate, kind pb.BotUpdate_Kind, seq u
 }
 
 // notifyBotsOfMembers tells the bots of a group that users have joined or left. seq is the event that says
-// so, or 0 if there is none.
+// so, or 0 if there is none. Like other members, only a bot that moderates is told about hidden minors.
 func notifyBotsOfMembers(tx *entity.Tx, kind pb.BotUpdate_Kind, seq uint64, users ...string) {
 	if len(Of(tx).Bots) == 0 || HidesMembers(tx) {
 		return
 	}
-	var members []uint64
-	for _, id := range users {
-		members = append(members, tx.Person(id).Number)
-	}
+	minors := hiddenMinors(tx, &pb.MembersJoined{UserIds: users}, int(Of(tx).Members))
 	for _, bot := range Of(tx).Bots {
-		NotifyBot(tx, bot, &pb.BotUpdate{Kind: kind, Seq: seq, User: callerNumber(tx), Members: members})
+		m, _ := Members.Get(tx, pb.MemberKey{User: bot})
+		var members []uint64
+		for _, id := range users {
+			if !slices.Contains(minors, id) || !HidesMinorsFrom(tx, m) {
+				members = append(members, tx.Person(id).Number)
+			}
+		}
+		if len(members) > 0 {
+			NotifyBot(tx, bot, &pb.BotUpdate{Kind: kind, Seq: seq, User: callerNumber(tx), Members: members})
+		}
 	}
 }
 

@@ -86,3 +86,26 @@ func TestGroups_AdultsAddedWithAMinorAreAnnounced(t *testing.T) {
 		}
 	}
 }
+
+func TestGroups_OrdinaryBotIsNotToldAboutAMinor(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	owner, adult, minor := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("mia")
+	s.correctToMinor(minor)
+	call := newBotQueue(t, s)
+	group := s.CreateGroup(owner)
+	if added := s.invite(owner, group, "bot~queue_bot").UserIds; len(added) != 1 {
+		t.Fatalf("added %v, want the bot", added)
+	}
+	pending := func() uint32 {
+		return call("Poll", &pb.PollBotUpdatesRequest{}).Reply.(*pb.PollBotUpdatesResponse).Pending
+	}
+	for who, want := range map[entity.Caller]uint32{adult: 2, minor: 0} {
+		before := pending()
+		s.Join(who, group)
+		do[*pb.LeaveResponse](s, who, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
+		if got := pending() - before; got != want {
+			t.Errorf("the bot got %d updates about %s, want %d", got, who.User, want)
+		}
+	}
+}
