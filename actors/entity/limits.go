@@ -36,7 +36,7 @@ var (
 	StepTells = policy.NewInt("step_tells", 1_000, policy.Setting[int]{Unit: "tells", Min: 1000, Max: 100_000,
 		About: "limits the number of commands that one command sends to other users and conversations."})
 	QueryAsks = policy.NewInt("query_asks", 4_000, policy.Setting[int]{Unit: "queries", Min: 200, Max: 100_000,
-		About: "limits the number of queries that one request makes to other users and conversations. step_reads applies to each query."})
+		About: "limits the number of queries that one request makes to other users and conversations, except for the cached queries of a user's own chats and contacts. step_reads applies to each query."})
 
 	PageItems = policy.NewInt("page_items", 200, policy.Setting[int]{Unit: "items", Min: 1, Max: 1000,
 		About: "limits the page size of lists such as members, devices and dialogs, but not of message history. 200 items are about 30 KB of JSON."})

@@ -117,8 +117,8 @@ func checkTenantOptions(v *entity.View, req *pb.GroupMembersRequest) error {
 	switch {
 	case req.Skip > maxMembersScanned || req.Skip > 0 && !isTenant:
 		return entity.ErrFieldInvalid.With("skip", "requires a server key, and must be at most 100,000")
-	case req.Restricted && (!isTenant || req.Admins || conversation.HidesMembers(v)):
-		return entity.ErrFieldInvalid.With("restricted", "requires a server key, and cannot be used with admins or in a channel")
+	case req.Restricted && (!isTenant || req.Admins || req.Skip > 0 || conversation.HidesMembers(v)):
+		return entity.ErrFieldInvalid.With("restricted", "requires a server key, and cannot be used with admins, with skip or in a channel")
 	}
 	return nil
 }
