@@ -66,6 +66,22 @@ func TestPush_RequeuedHandoffKeepsTheEarlierNotification(t *testing.T) {
 	p.want("the shown one is revoked", retracted)
 }
 
+func TestPush_AttemptInFlightAtARestartIsRetracted(t *testing.T) {
+	t.Parallel()
+	for what, start := range map[string]func(p *pushFixture){
+		"handed off": func(p *pushFixture) { p.onlyHandoff() },
+		"requeued":   func(p *pushFixture) { p.requeue(p.onlyHandoff()) },
+		"queued":     func(p *pushFixture) { p.dueDevices() },
+	} {
+		p := newPushFixture(t)
+		seq := p.say("ann", p.direct, "insult")
+		start(p)
+		p.serviceRun++
+		p.revoke(p.direct, seq)
+		p.want(what, retracted)
+	}
+}
+
 func TestPush_ChangeAfterReceiversStopsTheHandoff(t *testing.T) {
 	t.Parallel()
 	for what, between := range map[string]func(p *pushFixture, seq uint64){

@@ -23,7 +23,7 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 	resp := &pb.EnqueuePushResponse{}
 	notices := make([]*pb.PushNotice, len(all))
 	for i, d := range all {
-		notices[i] = d.noticeFor(req)
+		notices[i] = d.noticeFor(tx, req)
 	}
 	seen, isRead := req.Receiver.GetPeek(), true
 	switch {
@@ -42,8 +42,9 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 		} else if !d.consider(tx, n, seen, req.News.GetDeleted()) {
 			continue
 		}
+		n.HandedTo = req.Run
 		if handsOff && !wasPending {
-			if handoff := d.handOff(tx, n, seen, req.Run); handoff != nil {
+			if handoff := d.handOff(tx, n, seen); handoff != nil {
 				resp.Handoffs = append(resp.Handoffs, handoff)
 			}
 		}
@@ -58,13 +59,18 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 }
 
 // noticeFor returns a copy of the conversation's notice that covers the request's messages. If an earlier run of the
-// service took one of them and did not acknowledge it, that message is pushed again, without a sound.
-func (d device) noticeFor(req *pb.EnqueuePushRequest) *pb.PushNotice {
+// service took one of them and did not acknowledge it, that message is pushed again, without a sound. A notice that
+// was ready in an earlier run may have been in flight, so it counts as tried.
+func (d device) noticeFor(v entity.Viewer, req *pb.EnqueuePushRequest) *pb.PushNotice {
 	after, through := req.News.GetAfter(), req.News.GetThrough()
 	n := d.with(&pb.PushNotice{ConversationId: req.ConversationId}, after, through)
-	if n.HandedTo != 0 && n.HandedTo != req.Run && after < n.Shown && n.Shown <= through {
+	if n.HandedTo == req.Run {
+		return n
+	}
+	if n.HandedTo != 0 && after < n.Shown && n.Shown <= through {
 		n.After = min(n.After, n.Shown-1)
 	}
+	n.Tried = n.Tried || n.PendingSince != 0 && !n.Held && !isDeferred(v, n)
 	return n
 }
 
@@ -98,7 +104,7 @@ func mayHandOff(tx *entity.Tx, req *pb.EnqueuePushRequest) bool {
 
 // handOff composes the notification for the pending notice n, and records it as shown. It returns nil if n has to wait,
 // if the device's last attempt failed, or for a retraction, which a repeated round could not recover.
-func (d device) handOff(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekResponse, run uint32) *pb.PushHandoff {
+func (d device) handOff(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.PushHandoff {
 	if d.next(tx) != n || d.Reminders != 0 || d.Refusals != 0 {
 		return nil
 	}
@@ -108,7 +114,7 @@ func (d device) handOff(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekRespon
 	}
 	handoff := &pb.PushHandoff{Composed: composed, Queued: n.CloneVT()}
 	d.sent(tx, &pb.RecordPushResultRequest{Notice: composed.Notice, Outcome: pb.RecordPushResultRequest_SHOWN, Seq: composed.Notification.Seq})
-	n.HandedTo = run
+	n.HandedTo = handoff.Queued.HandedTo
 	return handoff
 }
 
@@ -125,7 +131,6 @@ func (d device) requeue(tx *entity.Tx, queued *pb.PushNotice, seq uint64) {
 		n.Edited = queued.Edited
 		n.Preview = queued.Preview
 		n.Tried = queued.Tried
-		n.HandedTo = queued.HandedTo
 		n.NotBefore = queued.NotBefore
 		n.SilentUntil = queued.SilentUntil
 	}
