@@ -10,6 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { modalCount } from '../ui/sheet.tsx';
 import { UndoOffer } from '../ui/undo.tsx';
+import { LoadStatus } from '../ui/load-status.tsx';
 
 /** Delay in ms before the banner appears, so that brief disconnects and ordinary syncs go unnoticed. */
 const delays = { offline: 2000, updating: 4000, someChatsUnavailable: 2000 };
@@ -56,6 +57,7 @@ export function Toast() {
     <p class="toast" role="alert">
       {lastError.value && <span class="card">{lastError.value}</span>}
       {!modalCount.value && <UndoOffer />}
+      {!modalCount.value && <LoadStatus />}
     </p>
   );
 }

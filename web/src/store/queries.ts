@@ -2,7 +2,7 @@
 // on the device, because the server checks access on every read.
 
 import { find, fromPage, type Message } from '@kith/sdk/log';
-import { useSignal } from '@preact/signals';
+import { computed, effect, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { call, connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
@@ -10,6 +10,8 @@ import { subscribePresence } from './presence.ts';
 import type { OutboxItem } from './outbox.ts';
 import { dialog, me, person } from './state.ts';
 import { invalidate, onEvent, type SyncEvent } from './sync.ts';
+import { isTransient, usePageReturn, useQueryState, type Fetcher, type Query, type QueryOptions } from './query.ts';
+import { unfinishedLoads, type Load } from './loads.ts';
 
 type StaleCheck = (event: SyncEvent) => unknown;
 
@@ -58,93 +60,138 @@ export const useNewPosts = (
     );
   });
 
-/** The retry delay after a transient error, in ms. */
-const retryDelay = 3000;
+/** A load that takes longer than this many ms shows its progress. */
+const progressDelay = 1000;
+
+interface Options<T> extends QueryOptions<T> {
+  /** Hides the progress and the error, for a detail or for a screen that shows them itself. */
+  quiet?: boolean;
+  /** Also shows a permanent error, for a screen that has no text for it. */
+  showsRefusal?: boolean;
+}
+
+/** useLoadStatus reports a query that has nothing to show to LoadStatus. Offline, the status banner explains the wait. */
+function useLoadStatus<T>(query: Query<T>, { quiet, showsRefusal }: Options<T>): void {
+  useEffect(() => {
+    if (quiet) return;
+    const hasAnswered = computed(() => query.hasAnswered.value && query.data.value !== null);
+    return effect(() => {
+      if (hasAnswered.value || !connected.value) return;
+      const error = query.error.value;
+      if (error && !showsRefusal && !isTransient(error) && (error as KithError).code !== 'internal') return;
+      const retry = () => {
+        query.error.value = undefined;
+        return query.refetch();
+      };
+      const load: Load = { retry: error && retry };
+      const show = () => {
+        unfinishedLoads.value = [...unfinishedLoads.peek(), load];
+      };
+      const timer = setTimeout(show, error ? 0 : progressDelay);
+      return () => {
+        clearTimeout(timer);
+        unfinishedLoads.value = unfinishedLoads.peek().filter((other) => other !== load);
+      };
+    });
+  }, [query]);
+}
 
 /**
- * useQuery runs `fetcher` and returns a signal with the result, plus a function to refetch. The result is
- * undefined while loading and null after a permanent error. Requests run one at a time, so a slow response
- * never overwrites a newer one.
+ * useQuery runs `fetcher`, and returns a signal with the result, a function to refetch, and a signal with the latest
+ * error. The result is undefined while loading and null after a permanent error.
  *
- * Changing `fetcher` doesn't trigger a refetch. To query something else, remount the component with a new key.
+ * It refetches on the events that match `stale`. Without initial data, it also refetches after a reconnect and when
+ * the user returns to the page.
  */
-export function useQuery<T>(fetcher: (last: T | null | undefined) => Promise<T>, stale: StaleCheck, initial?: T) {
-  const answer = useSignal<T | null | undefined>(initial);
-  const now = useRef({ fetcher, running: Promise.resolve(), queued: false, gone: false, timer: 0 }).current;
-  now.fetcher = fetcher;
-  const again = (): Promise<void> => {
-    if (now.queued) return now.running;
-    now.queued = true;
-    return (now.running = now.running.then(async () => {
-      now.queued = false;
-      clearTimeout(now.timer);
-      if (now.gone) return;
-      try {
-        answer.value = await now.fetcher(answer.peek());
-      } catch (error) {
-        if (!(error as KithError).retryable) answer.value = null;
-        else now.timer = self.setTimeout(again, retryDelay);
-      }
-    }));
-  };
-  useEffect(() => {
-    if (initial === undefined) void again();
-    return () => {
-      now.gone = true;
-    };
-  }, []);
+export function useQuery<T>(fetcher: Fetcher<T>, stale?: StaleCheck, options: Options<T> = {}) {
+  const query = useQueryState(fetcher, options);
+  const ownsData = options.initial === undefined; // Otherwise, the list that supplied the data refetches it.
   useEvents((event) => {
-    if ((event.type === 'Connected' && initial === undefined) || stale(event)) throttled(again, now);
+    if ((event.type === 'Connected' && ownsData) || stale?.(event)) throttled(query.refetch);
   });
-  return [answer, again] as const;
+  usePageReturn(() => ownsData && throttled(query.refetch));
+  useLoadStatus(query, options);
+  return [query.data, query.refetch, query.error] as const;
 }
 
 /** The maximum number of pages that a refetch reloads. Later pages load again as the user scrolls. */
 const maxRefetchedPages = 10;
 
+interface PagedList<P, T> {
+  page: P; // The latest response.
+  pages: number;
+  items: T[];
+}
+
 /**
- * usePagedQuery is useQuery for paginated lists. `list.items` holds the items of all loaded pages,
- * deduplicated by `keyOf` (seq by default). `list.page` is the latest response.
+ * usePagedQuery is useQuery for paginated lists. It deduplicates the items of all loaded pages by `keyOf`, which
+ * defaults to their seq. To load the next page, call `more`, or attach the `end` ref to an element after the list.
+ * Assign to `items.value` to show a change before the server confirms it.
  */
-export function usePagedQuery<P extends { cursor?: string }, T extends object>(
+export function usePagedQuery<P extends { cursor?: string }, T>(
   fetcher: (cursor: string) => Promise<P>,
-  itemsOf: (page: P) => T[] | undefined,
-  stale: StaleCheck,
-  keyOf: (item: T) => unknown = (item: { seq?: number }) => item.seq,
+  itemsOf: (page: P) => readonly T[] | undefined,
+  stale?: StaleCheck,
+  keyOf: (item: T) => unknown = (item) => (item as { seq?: number }).seq ?? item,
+  options?: Pick<Options<T>, 'showsRefusal'>,
 ) {
   const want = useRef({ anew: true, more: false }).current;
-  const [listed, refetch] = useQuery<{ page: P; pages: number; items: T[] }>(
-    async (last) => {
+  const append = (list: PagedList<P, T> | null | undefined, page: P): PagedList<P, T> => {
+    const existing = list?.items ?? [];
+    const keys = new Set(existing.map(keyOf));
+    const added = (itemsOf(page) ?? []).filter((item) => !keys.has(keyOf(item)));
+    return { page, pages: (list?.pages ?? 0) + 1, items: [...existing, ...added] };
+  };
+  const [listed, refetch] = useQuery<PagedList<P, T>>(
+    async (last): Promise<PagedList<P, T>> => {
       const { anew, more } = want;
       Object.assign(want, { anew: false, more: false });
-      let list = anew || !more ? undefined : last;
-      const wanted = (list ? list.pages : Math.min(last?.pages ?? 1, maxRefetchedPages)) + Number(more);
-      while (!list || (list.page.cursor && list.pages < wanted)) {
-        const page = await fetcher(list?.page.cursor ?? '');
-        const existing: T[] = list?.items ?? [];
-        list = {
-          page,
-          pages: (list?.pages ?? 0) + 1,
-          items: [
-            ...existing,
-            ...(itemsOf(page) ?? []).filter((item) => !existing.some((old) => keyOf(old) === keyOf(item))),
-          ],
-        };
+      if (last && more && !anew) {
+        if (!last.page.cursor) return last;
+        const page = await fetcher(last.page.cursor);
+        return append(listed.peek(), page); // The items may have changed during the request.
       }
+      const wanted = Math.min(last?.pages ?? 1, maxRefetchedPages) + Number(more);
+      let list = append(undefined, await fetcher(''));
+      while (list.page.cursor && list.pages < wanted) list = append(list, await fetcher(list.page.cursor));
       return list;
     },
     (event) => {
-      if (event.type === 'Connected' || stale(event)) return (want.anew = true);
+      if (event.type === 'Connected' || stale?.(event)) return (want.anew = true);
     },
+    options,
   );
+  const list = listed.value;
+  const more = () => {
+    want.more = true;
+    return refetch();
+  };
+  const end = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (!list?.page.cursor || !end.current) return;
+    const observer = new IntersectionObserver((entries) => {
+      if (!entries.at(-1)!.isIntersecting) return;
+      observer.disconnect();
+      void more();
+    });
+    observer.observe(end.current);
+    return () => observer.disconnect();
+  }, [list?.page]);
   return {
-    list: listed.value,
+    list,
+    items: {
+      get value(): readonly T[] | undefined {
+        return listed.value?.items;
+      },
+      set value(items) {
+        if (listed.value && items) listed.value = { ...listed.value, items: [...items] };
+      },
+    },
+    whole: Boolean(list && !list.page.cursor),
+    end,
+    more,
     again() {
       want.anew = true;
-      return refetch();
-    },
-    more() {
-      want.more = true;
       return refetch();
     },
   };

@@ -9,6 +9,7 @@ import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
 import { UndoOffer } from './undo.tsx';
 import { closeMenu, isMenuOpen, Menu } from './menu.tsx';
+import { LoadStatus } from './load-status.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
 
@@ -124,6 +125,7 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
         </p>
       )}
       <UndoOffer />
+      <LoadStatus />
       {children}
       <Menu inSheet />
     </dialog>

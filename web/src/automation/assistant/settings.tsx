@@ -2,7 +2,6 @@
 
 import { call, connected } from '../../api/socket.ts';
 import type { GeneratedEnding, UseItem } from '@kith/sdk/types';
-import { usePages } from '../../store/pagination.ts';
 import { Rows, Switch } from '../../ui/rows.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
 import { consents } from '../../store/consents.ts';
@@ -12,6 +11,7 @@ import { askConsent } from './consent.tsx';
 import { improvementPurpose, catalog, purpose } from '../../store/assistants.ts';
 import { fieldName } from './receipt.tsx';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 export function AssistantSettings() {
   const [asking, keeping] = [purpose, improvementPurpose].map((p) => consents.value.find((c) => c.purpose === p));
@@ -46,12 +46,15 @@ export function AssistantSettings() {
 }
 
 function UsageLog() {
-  const { items, end } = usePages<UseItem>(
+  const { items, end } = usePagedQuery(
     async (cursor) => {
       const { uses = [], cursor: next } = await call('Assistants.Usage', { cursor });
       return { items: uses, cursor: next };
     },
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (item) => item,
+    { showsRefusal: true },
   );
   return (
     <>

@@ -9,9 +9,9 @@ import { Row } from './row.tsx';
 import { CopyRow } from './token.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { Field, Footer } from '../../billing/payments/fields.tsx';
-import { useAction } from '../../billing/payments/hooks.ts';
 import { strings } from '../../billing/payments/strings.ts';
 import { serverOrigin } from '../../api/platform.ts';
+import { useAction } from '../../store/action.ts';
 
 export function ProviderSetting({ bot_id }: { bot_id: string }) {
   const info = useSignal<PaymentProviderInfo>({});
@@ -30,9 +30,9 @@ type Secrets = Omit<SetPaymentProviderRequest, 'bot_id'>;
 
 function Provider({ bot_id, info }: { bot_id: string; info: Signal<PaymentProviderInfo> }) {
   const secrets = useSignal<Secrets>({});
-  const { busy, error, run } = useAction();
+  const { busy, error, handler } = useAction();
   const store = (request: Secrets) =>
-    run(async () => {
+    handler(async () => {
       info.value = await call('Payments.SetProvider', { ...request, bot_id });
       secrets.value = {};
     });

@@ -1,9 +1,7 @@
 // The rows of a bot's profile, and the sheets that they open.
 
-import type { Quote } from '@kith/sdk/types';
 import { call } from '../../api/socket.ts';
 import { quoteText, toMessage } from '../../messaging/catchup/quotes.ts';
-import { usePages } from '../../store/pagination.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
 import { may } from '../../store/permissions.ts';
 import { ChatChecklist } from '../../components/chat-checklist.tsx';
@@ -17,6 +15,7 @@ import { showError } from './callback.tsx';
 import { useBotSettings } from './info.ts';
 import { Row } from './row.tsx';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 export function BotProfileRows({ id }: { id: string }) {
   const { settings, error } = useBotSettings(id);
@@ -73,12 +72,15 @@ function pickChats(user_id: string, type: ChatType, hint: string) {
 }
 
 function DisclosedMessages({ conversation_id, bot_id }: { conversation_id: number; bot_id: string }) {
-  const { items, end, whole } = usePages<Quote>(
+  const { items, end, whole } = usePagedQuery(
     async (cursor) => {
       const page = await call('Bots.Disclosed', { conversation_id, bot_id, cursor });
       return { items: page.messages ?? [], cursor: page.cursor };
     },
-    (loaded, more) => [...loaded, ...more],
+    (page) => page.items,
+    undefined,
+    (item) => item,
+    { showsRefusal: true },
   );
   return (
     <Sheet title={strings.disclosed}>

@@ -11,11 +11,13 @@ import { Radio, Switch } from '../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { DetailFields } from './details.tsx';
 import { checkoutForms, Footer, withoutCardNumbers, withPlus } from './fields.tsx';
-import { useAction, usePolling } from './hooks.ts';
 import { formatMoney, totalOf } from '../../i18n/money.ts';
 import { OrderStatus } from './status.tsx';
 import { strings } from './strings.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
+import { useAction } from '../../store/action.ts';
+import { usePolling } from '../../store/query.ts';
+import { paymentPollInterval } from './polling.ts';
 
 /** openCheckout opens the sheet for an invoice, and resumes a payment that is in progress. */
 export async function openCheckout(message: PaymentFormRequest) {
@@ -36,11 +38,11 @@ function Checkout({ message, form }: { message: PaymentFormRequest; form: Paymen
     if (next?.state === 'AWAITING_PAYMENT' || next?.state === 'PAID') clearDraft(draft);
   };
   const order_id = order.value?.order_id;
-  usePolling(
-    isWaiting(order.value) && order_id,
-    () => call('Payments.GetOrder', { order_id }),
-    (reply) => show(reply.order),
-  );
+  const refetchOrder = async () => {
+    const reply = await call('Payments.GetOrder', { order_id });
+    if (isWaiting(order.value) && order.value?.order_id === order_id) show(reply.order);
+  };
+  usePolling(refetchOrder, isWaiting(order.value), paymentPollInterval);
   useLayoutEffect(focusStep, [order.value?.state, order.value?.failure]);
   const begin = async () =>
     show((await call('Payments.Begin', { ...message, order_info: info.value, save: save.value })).order);
@@ -73,12 +75,12 @@ interface DetailsProps {
 }
 
 function Details({ form: { invoice = {}, last_order }, info, save, submit }: DetailsProps) {
-  const { busy, error, run } = useAction();
+  const { busy, error, handler } = useAction();
   const setSave = (on: boolean) => {
     save.value = on;
   };
   return (
-    <form class="form scroll payment-form checkout-step" tabIndex={-1} onSubmit={run(submit)}>
+    <form class="form scroll payment-form checkout-step" tabIndex={-1} onSubmit={handler(submit)}>
       <Price label={invoice.title} amount={totalOf(invoice.prices)} invoice={invoice} strong />
       {last_order?.state === 'PAID' && <p class="small payment-notice">{strings.alreadyPaid}</p>}
       <DetailFields invoice={invoice} info={info} />
@@ -102,13 +104,13 @@ interface ReviewProps {
 }
 
 function Review({ form: { invoice = {}, provider }, order, show }: ReviewProps) {
-  const { busy, error, run } = useAction();
+  const { busy, error, handler } = useAction();
   const shipping = useSignal(order.shipping_options?.[0]);
   const prices = [...invoice.prices!, ...(shipping.value?.prices ?? [])];
   const pay = async () =>
     show({ ...order, state: 'AWAITING_PAYMENT', url: await openPaymentPage(order, shipping.value?.id) });
   return (
-    <form class="form scroll payment-form checkout-step" tabIndex={-1} onSubmit={run(pay)}>
+    <form class="form scroll payment-form checkout-step" tabIndex={-1} onSubmit={handler(pay)}>
       {order.shipping_options && (
         <>
           <h3>{strings.shippingMethod}</h3>

@@ -12,9 +12,11 @@ import { Icon } from '../../ui/icons.tsx';
 import { RowLabel } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { checkoutForms, Footer, formatDetails, withPlus } from './fields.tsx';
-import { useAction, usePolling } from './hooks.ts';
 import { strings } from './strings.ts';
 import { clearDraft } from '../../components/form-drafts.ts';
+import { useAction } from '../../store/action.ts';
+import { usePolling } from '../../store/query.ts';
+import { paymentPollInterval } from './polling.ts';
 
 export const PaymentDataSetting = () => (
   <li>
@@ -29,7 +31,7 @@ export const PaymentDataSetting = () => (
 
 function PaymentData() {
   const [saved, deleted] = [useSignal<SavedPaymentDataResponse | undefined>(undefined), useSignal(false)];
-  const { busy, error, run } = useAction();
+  const { busy, error, handler } = useAction();
   const fetch = () => call('Payments.Saved', {});
   const show = (reply: SavedPaymentDataResponse) => {
     saved.value = reply;
@@ -41,16 +43,13 @@ function PaymentData() {
     deleted.value = true;
   };
   const { order_info, providers = [] } = saved.value ?? {};
-  useEffect(() => void run(() => fetch().then(show))(), []);
+  useEffect(() => void handler(() => fetch().then(show))(), []);
   useEffect(() => {
     // A checkout may have been paid. The provider's webhook makes up for a failed refresh.
     if (premium.value.state === 'AWAITING_CHECKOUT') httpCall('Premium.Refresh', {}).catch(() => {});
   }, []);
-  usePolling(
-    providers.some((p) => p.status === 'DELETING'),
-    fetch,
-    show,
-  );
+  const isDeleting = providers.some((p) => p.status === 'DELETING');
+  usePolling(() => fetch().then(show), isDeleting, paymentPollInterval);
   const { state } = premium.value;
   const statuses: Record<string, string> = {
     SAVED: strings.cardsSaved,
@@ -84,7 +83,7 @@ function PaymentData() {
             {deleted.value ? strings.done : t.cancel}
           </button>
           {!deleted.value && (
-            <button class="button bad" disabled={busy} onClick={run(forget)}>
+            <button class="button bad" disabled={busy} onClick={handler(forget)}>
               {strings.delete}
             </button>
           )}

@@ -10,8 +10,8 @@ import { fullPreviewText } from '../../components/text/preview.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatShortTime, formatDuration, formatDateTime, t } from '../../i18n/index.ts';
 import { rightNames, roleSummary } from './moderation.tsx';
-import { usePages } from '../../store/pagination.ts';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 type ActionKind = keyof typeof strings.acts;
 type Filter = keyof typeof strings.filters;
@@ -54,12 +54,15 @@ export function AdminLog({ conversation }: { conversation: number }) {
 }
 
 function LogEntries({ conversation: conversation_id, kinds }: { conversation: number; kinds: ActionKind[] }) {
-  const { items, end, whole } = usePages<AdminLogEntry>(
+  const { items, end, whole } = usePagedQuery(
     async (cursor) => {
       const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, kinds, cursor, limit: 50 });
       return { items: acts, cursor: next };
     },
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (item) => item,
+    { showsRefusal: true },
   );
   return (
     <>

@@ -13,9 +13,9 @@ import { formatFutureTime, formatDuration, formatNumber, t } from '../../i18n/in
 import { linkTo } from '../../components/join-link.tsx';
 import { Copy } from '../../ui/copy.tsx';
 import { expiryAfter, durations } from './moderation.tsx';
-import { usePages } from '../../store/pagination.ts';
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 export function InviteLinks({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
@@ -23,17 +23,24 @@ export function InviteLinks({ group }: { group: GetGroupResponse }) {
     ...existing,
     ...more.filter((l) => !existing.some((o) => o.link_id === l.link_id)),
   ];
-  const { items, end } = usePages<InviteLinkItem>(async (cursor) => {
-    const { links = [], cursor: next } = await call('Groups.Links', { conversation_id, cursor });
-    return { items: links, cursor: next };
-  }, add);
+  const { items, end, again } = usePagedQuery(
+    async (cursor) => {
+      const { links = [], cursor: next } = await call('Groups.Links', { conversation_id, cursor });
+      return { items: links, cursor: next };
+    },
+    (page) => page.items,
+    undefined,
+    (link) => link.link_id,
+    { showsRefusal: true },
+  );
   const made = (link: InviteLinkItem) => {
-    items.value = add([link], items.value ?? []);
+    if (items.value) items.value = add([link], items.value);
+    else void again();
   };
   const revoke = (link: InviteLinkItem) => () =>
     confirm(strings.revokeAsk, strings.revokeDescription, strings.revoke, () => {
       items.value = items.value?.filter((l) => l !== link);
-      enqueue('Groups.RevokeLink', { conversation_id, link_id: link.link_id }).catch(() => made(link));
+      enqueue('Groups.RevokeLink', { conversation_id, link_id: link.link_id }).then(again, () => made(link));
     });
   return (
     <>

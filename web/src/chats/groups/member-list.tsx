@@ -24,8 +24,7 @@ import { t } from '../../i18n/index.ts';
 import { debounceMs } from '../../i18n/search.ts';
 import { inviteSheet } from './invite.tsx';
 import { applyEvent, changedMembers, mergeMembers, sortByRank } from './members.ts';
-import { usePages } from '../../store/pagination.ts';
-import { useInvalidations } from '../../store/queries.ts';
+import { useInvalidations, usePagedQuery } from '../../store/queries.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 
@@ -96,19 +95,25 @@ async function named(conversation_id: number, words: string, from: string) {
 function MemberList({ dialog: d, group, words }: Props & { words: string }) {
   const conversation_id = d.conversation_id!;
   const channel = d.info?.type === 'CHANNEL';
-  const { items, end, whole } = usePages<GroupMember>(async (cursor) => {
-    if (words) return named(conversation_id, words, cursor);
-    const [staff, { members = [], cursor: next }] = await Promise.all([
-      cursor ? [] : call('Groups.Members', { conversation_id, admins: true }).then((r) => r.members ?? []),
-      call('Groups.Members', { conversation_id, cursor, limit: page }),
-    ]);
-    if (!channel && (d.info?.members ?? 0) <= acquainted)
-      subscribePresence(
-        conversation_id,
-        members.map((m) => m.user_id!).filter((id) => id !== me.value),
-      );
-    return { items: mergeMembers(staff, members), cursor: next };
-  }, mergeMembers);
+  const { items, end, whole } = usePagedQuery(
+    async (cursor) => {
+      if (words) return named(conversation_id, words, cursor);
+      const [staff, { members = [], cursor: next }] = await Promise.all([
+        cursor ? [] : call('Groups.Members', { conversation_id, admins: true }).then((r) => r.members ?? []),
+        call('Groups.Members', { conversation_id, cursor, limit: page }),
+      ]);
+      if (!channel && (d.info?.members ?? 0) <= acquainted)
+        subscribePresence(
+          conversation_id,
+          members.map((m) => m.user_id!).filter((id) => id !== me.value),
+        );
+      return { items: mergeMembers(staff, members), cursor: next };
+    },
+    (page) => page.items,
+    undefined,
+    (member) => member.user_id,
+    { showsRefusal: true },
+  );
   const happens = (event: Event) => {
     const existing = items.value;
     if (existing)

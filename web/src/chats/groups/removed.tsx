@@ -7,21 +7,24 @@ import { Skeleton } from '../../ui/skeleton.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatFutureTime, formatShortTime, t } from '../../i18n/index.ts';
-import { usePages } from '../../store/pagination.ts';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 export function RemovedMembers({ conversation: conversation_id }: { conversation: number }) {
-  const { items, end } = usePages<BannedUser>(
+  const { items, end, again } = usePagedQuery(
     async (cursor) => {
       const { users = [], cursor: next } = await call('Groups.Bans', { conversation_id, cursor });
       return { items: users, cursor: next };
     },
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (user) => user.user_id,
+    { showsRefusal: true },
   );
   const allow = (user: BannedUser) => {
     const before = items.value;
     items.value = before?.filter((u) => u !== user);
-    enqueue('Groups.Unban', { conversation_id, user_id: user.user_id! }).catch(() => {
+    enqueue('Groups.Unban', { conversation_id, user_id: user.user_id! }).then(again, () => {
       items.value = before;
     });
   };

@@ -3,8 +3,6 @@
 
 import { useSignal } from '@preact/signals';
 import { call, connected, type KithError } from '../../api/socket.ts';
-import type { GetRoomResponse } from '@kith/sdk/types';
-import { usePages } from '../../store/pagination.ts';
 import { Avatar } from '../../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
@@ -13,14 +11,18 @@ import { formatNumber, t } from '../../i18n/index.ts';
 import './rooms.css';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 export function NewRoom() {
   const name = useDraft('room new', 'name', '');
   const busy = useSignal(false);
   const refused = useSignal('');
-  const own = usePages<GetRoomResponse>(
+  const own = usePagedQuery(
     (cursor) => call('Rooms.Own', { cursor }).then((r) => ({ items: r.rooms ?? [], cursor: r.cursor })),
-    (a, b) => [...a, ...b],
+    (page) => page.items,
+    undefined,
+    (room) => room,
+    { showsRefusal: true },
   );
   const create = async (e: Event) => {
     e.preventDefault();

@@ -259,7 +259,7 @@ function AttendeeSummary({ g, renew }: MeetupState) {
         ? ((await call('Meetups.Attendees', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
         : [],
     () => false,
-    [],
+    { initial: [] },
   );
   useEffect(() => {
     void again();

@@ -2,12 +2,11 @@
 
 import { useEffect } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
-import type { TribeGroupCard, TribeRecordItem } from '@kith/sdk/types';
+import type { TribeGroupCard } from '@kith/sdk/types';
 import { openSoon } from '../../store/directs.ts';
 import { openMissed } from '../../components/loaders/catchup.ts';
 import { muteItem } from '../../chats/dialogs/menu.ts';
 import { Hide } from '../../chats/groups/modes.tsx';
-import { usePages } from '../../store/pagination.ts';
 import { GroupAvatar, PersonAvatar } from '../../ui/avatar.tsx';
 import { report } from '../../components/loaders/cases.ts';
 import { Icon } from '../../ui/icons.tsx';
@@ -27,6 +26,7 @@ import { EmptyState } from './common.tsx';
 import { authorOf } from './post.tsx';
 import type { TribeInfo, Tab } from './tribe.tsx';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 interface Props {
   tribe: TribeInfo;
@@ -217,12 +217,15 @@ function Chats({ tribe, renew }: Props) {
 }
 
 function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tribe'> & { only?: string }) {
-  const { items, end } = usePages<TribeRecordItem>(
+  const { items, end } = usePagedQuery(
     async (cursor) => {
       const { records = [], cursor: next } = await call('Tribes.MembershipLog', { conversation_id, user_id, cursor });
       return { items: records, cursor: next };
     },
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (item) => item,
+    { showsRefusal: true },
   );
   return (
     <>

@@ -55,7 +55,7 @@ export function usePost(conversation_id: number, seq: number, listed?: PostItem)
         ? (event as { body: { seq?: number } }).body.seq === seq
         : !listed && affectsVisibility(event, conversation_id);
     },
-    listed,
+    { initial: listed },
   );
   const was = useRef(listed);
   useLayoutEffect(() => {

@@ -11,21 +11,21 @@ import { RowLabel } from '../../ui/rows.tsx';
 import { backUp, backupProgress, backups, configureBackup, defaultBackupDays } from './backup.ts';
 import { strings } from './strings.ts';
 import { isKeyUnsaved, vaultItem } from './vault.ts';
+import { useAction } from '../../store/action.ts';
 
-/** useAction runs one action at a time. Its status is the action's progress, result or error. */
-function useAction() {
-  const isBusy = useSignal(false);
+/** useSaving runs a backup or an export. Its status is the progress, the result or the error. */
+function useSaving() {
+  const action = useAction(strings.failed);
   const status = useSignal('');
   const show = (text: string) => {
     status.value = text;
   };
-  const run = async (action: (show: (text: string) => void) => Promise<string>) => {
-    isBusy.value = true;
-    show('');
-    show(await action(show).catch((error: Error) => error.message || strings.failed));
-    isBusy.value = false;
-  };
-  return { isBusy: isBusy.value, status: status.value, run };
+  const run = (save: (show: (text: string) => void) => Promise<string>) =>
+    action.run(async () => {
+      show('');
+      show(await save(show));
+    });
+  return { isBusy: action.busy, status: action.error || status.value, run };
 }
 
 /** useUnsaved returns undefined while it counts, and null if it cannot. */
@@ -45,7 +45,7 @@ const showRecoveryKey = async () => (await import('./device-sheets.tsx')).showRe
 
 /** ExportRow saves the chats at once, while the server's export has a waiting period. */
 export function ExportRow() {
-  const { isBusy, status, run } = useAction();
+  const { isBusy, status, run } = useSaving();
   return (
     <li>
       <span class="grow" role="status">
@@ -61,7 +61,7 @@ export function ExportRow() {
 /** BeforeSignOut says what the backup lacks. */
 export function BeforeSignOut() {
   const [unsaved, refresh] = useUnsaved(() => backups.unsaved());
-  const { isBusy, status, run } = useAction();
+  const { isBusy, status, run } = useSaving();
   const isReady = deviceState.value === 'ready';
   const isIncomplete = unsaved === null || Boolean(unsaved?.messages || unsaved?.files);
   const backUpNow = async () => {
@@ -106,7 +106,7 @@ export function BeforeSignOut() {
 /** BeforeDeletion offers no backup, because the deletion erases that too. */
 export function BeforeDeletion() {
   const [history] = useUnsaved(() => engine.countUnsaved());
-  const { isBusy, status, run } = useAction();
+  const { isBusy, status, run } = useSaving();
   if (history && !history.messages && !history.secret) return null;
   return (
     <div class="only-copy">

@@ -4,8 +4,7 @@ import type { Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../../api/socket.ts';
 import { authorOf, titleOf } from '../../store/titles.ts';
-import { usePages } from '../../store/pagination.ts';
-import { useInvalidations } from '../../store/queries.ts';
+import { useInvalidations, usePagedQuery } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { remembered } from '../../ui/remembered.ts';
 import { SidePanel } from '../../ui/side-panel.tsx';
@@ -67,9 +66,12 @@ async function fetchFileMessages(conversation_id: number, cursor: string) {
 
 function FileList({ dialog: d, kind }: { dialog: Dialog; kind: Kind }) {
   const conversation_id = d.conversation_id!;
-  const { items, end, whole } = usePages<Message>(
+  const { items, end, whole } = usePagedQuery(
     (cursor) => (kind === 'links' ? fetchLinkMessages : fetchFileMessages)(conversation_id, cursor),
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (message) => message.seq,
+    { showsRefusal: true },
   );
   useEffect(
     () =>

@@ -3,7 +3,6 @@
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../../api/socket.ts';
 import type { FileItem } from '@kith/sdk/types';
-import { usePages } from '../../store/pagination.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { enqueue, lastError } from '../../store/outbox.ts';
@@ -12,17 +11,21 @@ import { evict } from './cache.ts';
 import { FileRow } from './document.tsx';
 import { download, toFileError } from './fetch.ts';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 const icons: Record<string, IconName> = { IMAGE: 'photo', AUDIO: 'mic', VIDEO: 'play' };
 
 export function FileUsage() {
   const space = useSignal<{ used_bytes?: number; quota_bytes?: number } | undefined>(undefined);
-  const { items, end } = usePages<FileItem>(
+  const { items, end } = usePagedQuery(
     async (cursor) => {
       const page = (space.value = await call('Files.List', { cursor }));
       return { items: page.files ?? [], cursor: page.cursor };
     },
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (file) => file.ref,
+    { showsRefusal: true },
   );
   const remove = async ({ ref }: FileItem) => {
     await enqueue('Files.Delete', { ref });

@@ -9,6 +9,7 @@ export function TribeResultAvatar({ id: conversation_id, name }: { id: number; n
   const [{ value: tribe }] = useQuery(
     () => call('Tribes.Get', { conversation_id }),
     () => false,
+    { quiet: true },
   );
   const { url } = useFile(tribe?.cover && { ref: tribe.cover.media?.ref, conversation_id }, 'small');
   return (

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import type { StaffMemberRole, StaffRosterEntry } from '@kith/sdk/types';
-import { HelpRow, useCommand } from '../cases/forms.tsx';
+import { HelpRow, useCaseAction } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { peoplePickerSheet } from '../../components/people-picker.tsx';
 import { t } from '../../i18n/index.ts';
@@ -72,7 +72,7 @@ function RolesSheet({ member, onSaved }: { member: StaffRosterEntry; onSaved: (m
   const user_id = member.user_id!;
   const user = person(user_id);
   const chosen = useSignal(member.roles ?? []);
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   const save = async (roles: StaffMemberRole[]) => {
     if (!(await run('Staff.Set', { user_id, roles }))) return;
     onSaved({ user_id, roles });

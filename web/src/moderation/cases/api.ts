@@ -1,6 +1,5 @@
 // API calls for cases. They also work for suspended users, who cannot open a WebSocket.
 
-import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../../api/http.ts';
 import { call, closeCode, type Method, type Reply, type Request } from '../../api/socket.ts';
 import type { Case, CaseDecisionOutcome, CaseEntry } from '@kith/sdk/types';
@@ -32,18 +31,4 @@ export async function fetchCase(case_id: number, review = false): Promise<Loaded
     if (!page.cursor) return { case: page.case!, entries, outcomes: page.outcomes ?? [] };
     cursor = page.cursor;
   }
-}
-
-/** How often to refetch data for which the client gets no events, in ms. */
-export const pollInterval = 10_000;
-
-/** usePolling calls `refetch` regularly while the page is visible. Queues and cases send no events to reviewers. */
-export function usePolling(refetch: () => unknown, enabled = true) {
-  const latest = useRef(refetch);
-  latest.current = refetch;
-  useEffect(() => {
-    if (!enabled) return;
-    const timer = setInterval(() => document.hidden || latest.current(), pollInterval);
-    return () => clearInterval(timer);
-  }, [enabled]);
 }

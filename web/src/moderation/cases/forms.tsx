@@ -1,44 +1,40 @@
 // Building blocks for the forms of cases.
 
-import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 import { randomId } from '../../api/session.ts';
 import type { KithError, Method, Reply, Request } from '../../api/socket.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { RowLabel } from '../../ui/rows.tsx';
-import { errorText, request } from './api.ts';
+import { request } from './api.ts';
+import { useAction } from '../../store/action.ts';
+import { t } from '../../i18n/index.ts';
 import './cases.css';
 
 /** The server's limit for a message or statement, in characters. */
 export const maxTextLength = 4096;
 
 /**
- * useCommand sends one command at a time. `run` returns the response, or undefined on failure, and `error`
+ * useCaseAction is useAction for a case. `run` returns the response, or undefined on failure, and `error`
  * then shows why. It bypasses the outbox, so that a decision is never applied long after it was made.
  * Repeating a command after a transient error reuses its request ID.
  */
-export function useCommand() {
-  const busy = useSignal(false);
-  const error = useSignal('');
+export function useCaseAction() {
+  const action = useAction(t.offline);
   const attempt = useRef({ command: '', id: '' });
-  async function run<M extends Method>(method: M, body: Omit<Request<M>, 'request_id'>): Promise<Reply<M> | undefined> {
-    if (busy.value) return;
-    busy.value = true;
-    error.value = '';
-    const command = method + JSON.stringify(body);
-    const id = attempt.current.command === command ? attempt.current.id : randomId();
-    attempt.current.command = '';
-    try {
-      return await request(method, { ...body, request_id: id } as Request<M>);
-    } catch (e) {
-      if ((e as KithError).retryable) attempt.current = { command, id };
-      error.value = errorText(e);
-    } finally {
-      busy.value = false;
-    }
-  }
-  return { run, busy: busy.value, error: <FormError text={error.value} /> };
+  const run = <M extends Method>(method: M, body: Omit<Request<M>, 'request_id'>): Promise<Reply<M> | undefined> =>
+    action.run(async (): Promise<Reply<M>> => {
+      const command = method + JSON.stringify(body);
+      const id = attempt.current.command === command ? attempt.current.id : randomId();
+      attempt.current.command = '';
+      try {
+        return await request(method, { ...body, request_id: id } as Request<M>);
+      } catch (error) {
+        if ((error as KithError).retryable) attempt.current = { command, id };
+        throw error;
+      }
+    });
+  return { run, busy: action.busy, error: <FormError text={action.error} /> };
 }
 
 export const FormError = ({ text }: { text: string }) =>

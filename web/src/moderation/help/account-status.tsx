@@ -3,7 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { closeCode } from '../../api/socket.ts';
 import type { Sanction } from '@kith/sdk/types';
-import { request, usePolling } from '../cases/api.ts';
+import { request } from '../cases/api.ts';
 import { FormError } from '../cases/forms.tsx';
 import { Help } from './help.tsx';
 import { label } from '../cases/labels.ts';
@@ -15,6 +15,7 @@ import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { ReasonSheet, SanctionCard } from '../sanctions/card.tsx';
 import { strings } from '../sanctions/strings.ts';
+import { usePolling } from '../../store/query.ts';
 
 const events = ['SanctionImposed', 'SanctionLifted', 'AccountLimitChanged', 'CaseUpdated'];
 

@@ -7,13 +7,14 @@ import { formatShortTime, t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { Rows } from '../../ui/rows.tsx';
 import { modalCount } from '../../ui/sheet.tsx';
-import { request, usePolling } from '../cases/api.ts';
+import { request } from '../cases/api.ts';
 import { helpRows } from './extensions.ts';
 import { HelpRow } from '../cases/forms.tsx';
 import { joinLabels, kindIcon, label, ownStatus } from '../cases/labels.ts';
 import { openOwnCase } from '../../components/loaders/cases.ts';
 import { ownCases } from '../cases/state.ts';
 import { strings } from '../cases/strings.ts';
+import { usePolling } from '../../store/query.ts';
 
 export const Help = () => (closeCode.value ? <PollingHelp /> : <HelpPage cases={ownCases.value} />);
 

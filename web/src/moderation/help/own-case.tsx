@@ -9,16 +9,17 @@ import { useQuery } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
-import { fetchCase, request, usePolling } from '../cases/api.ts';
+import { fetchCase, request } from '../cases/api.ts';
 import { useAttachments } from '../cases/attachments.tsx';
 import { CaseBubble } from '../cases/bubble.tsx';
 import { ownCasePanels } from './extensions.ts';
-import { maxTextLength, useCommand } from '../cases/forms.tsx';
+import { maxTextLength, useCaseAction } from '../cases/forms.tsx';
 import { formatCaseTime, label, ownStatus } from '../cases/labels.ts';
 import { ownCases } from '../cases/state.ts';
 import { useDraft } from '../../components/form-drafts.ts';
 import { me } from '../../store/state.ts';
 import { strings } from '../cases/strings.ts';
+import { usePolling } from '../../store/query.ts';
 
 export const showOwnCase = (id?: number) => openSheet(() => <OwnCaseSheet initialId={id} />);
 
@@ -131,7 +132,7 @@ function Composer({
   const form = `case ${initialId ?? 'new'}`;
   const draft = useDraft(form, 'text', '');
   const field = useRef<HTMLTextAreaElement>(null);
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   const hasKeyboard = !matchMedia('(pointer: coarse)').matches;
   useEffect(() => {
     if (hasKeyboard) field.current!.focus();

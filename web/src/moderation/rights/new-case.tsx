@@ -2,7 +2,7 @@
 
 import type { OpenCaseRequest } from '@kith/sdk/types';
 import { findUser } from '../cases/find-user.ts';
-import { localInputValue, TextArea, useCommand } from '../cases/forms.tsx';
+import { localInputValue, TextArea, useCaseAction } from '../cases/forms.tsx';
 import { navigate, toStaff } from '../../route.ts';
 import type { Section } from '../cases/types.ts';
 import { Radio, Rows, Select, Switch } from '../../ui/rows.tsx';
@@ -23,7 +23,7 @@ function Page() {
   };
   const { kind, text, right, identity_check, due_at, confidential } = draft.value;
   const isLetter = kind === 'RIGHTS';
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   async function submit(event: Event) {
     event.preventDefault();
     const user_id = await findUser(draft.value.user_id!.trim());

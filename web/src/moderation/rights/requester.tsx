@@ -3,7 +3,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { request } from '../cases/api.ts';
 import { AttachmentField, useAttachments, type Attachment } from '../cases/attachments.tsx';
-import { HelpRow, TextArea, useCommand } from '../cases/forms.tsx';
+import { HelpRow, TextArea, useCaseAction } from '../cases/forms.tsx';
 import { openOwnCase } from '../../components/loaders/cases.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
@@ -45,7 +45,7 @@ function RequestSheet({ confirmed, attached }: { confirmed?: Draft; attached?: r
     draft.value = { ...draft.value, ...patch };
   };
   const attachments = useAttachments('rights request', attached);
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   const handedOver = useRef(false); // Keeps a double click from sending two requests.
   // The identity check comes last, because it could expire while the user types. It replaces this sheet, so a
   // new sheet sends the request.
@@ -124,7 +124,7 @@ function Restriction() {
     () => request('DataRights.GetRestriction', {}),
     ({ type }) => type === 'ProcessingRestrictionChanged',
   );
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   if (!state.value?.since) return null;
   return (
     <section class="card rights-card" aria-label={strings.restricted}>

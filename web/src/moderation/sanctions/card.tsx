@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import type { Sanction } from '@kith/sdk/types';
 import { AttachmentField, useAttachments } from '../cases/attachments.tsx';
-import { TextArea, useCommand } from '../cases/forms.tsx';
+import { TextArea, useCaseAction } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
@@ -60,7 +60,11 @@ interface ReasonSheetProps {
   hint: string;
   action: string;
   takesAttachments?: boolean;
-  send: (run: ReturnType<typeof useCommand>['run'], text: string, attachments: string[]) => Promise<object | undefined>;
+  send: (
+    run: ReturnType<typeof useCaseAction>['run'],
+    text: string,
+    attachments: string[],
+  ) => Promise<object | undefined>;
   onSent: () => void;
 }
 
@@ -68,7 +72,7 @@ interface ReasonSheetProps {
 export function ReasonSheet({ draft, title, field, hint, action, takesAttachments, send, onSent }: ReasonSheetProps) {
   const text = useDraft(draft, 'text', '');
   const attachments = useAttachments(draft);
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   async function submit(event: Event) {
     event.preventDefault();
     if (attachments.uploading) return;

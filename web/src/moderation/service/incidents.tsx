@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { CaseDecision, IncidentNotice, ServiceAudience } from '@kith/sdk/types';
-import { TextArea, useCommand } from '../cases/forms.tsx';
+import { TextArea, useCaseAction } from '../cases/forms.tsx';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 import { language, languages } from '../../i18n/index.ts';
 import { navigate, toStaff } from '../../route.ts';
@@ -18,7 +18,7 @@ const maxSectionLength = 950;
 
 export function NewIncident() {
   const text = useDraft('incident', 'text', '');
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   async function submit(event: Event) {
     event.preventDefault();
     const opened = await run('Cases.Open', { kind: 'INCIDENT', text: text.value });

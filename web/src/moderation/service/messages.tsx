@@ -4,8 +4,8 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Reply, Request } from '../../api/socket.ts';
 import type { ServiceMessage, ServiceMessageCategory } from '@kith/sdk/types';
-import { errorText, pollInterval, request } from '../cases/api.ts';
-import { FormError, TextArea, useCommand } from '../cases/forms.tsx';
+import { errorText, request } from '../cases/api.ts';
+import { FormError, TextArea, useCaseAction } from '../cases/forms.tsx';
 import { staffRoles } from '../../store/staff-roles.ts';
 import { formatDateTime } from '../../i18n/index.ts';
 import { Rows, Select } from '../../ui/rows.tsx';
@@ -13,6 +13,7 @@ import { confirm } from '../../ui/sheet.tsx';
 import { AudienceFields, describeCounts, useDryRun } from './audience.tsx';
 import { strings } from './strings.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
+import { pollInterval } from '../../store/query.ts';
 
 /** The server's limits, in characters. */
 const maxTitleLength = 100;
@@ -84,7 +85,7 @@ function Compose({ categories, onSent }: { categories: ServiceMessageCategory[];
     draft.value = { ...draft.value, ...patch };
   };
   const dryRun = useDryRun();
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   async function send(reviewed: Draft) {
     if (!(await run('ServiceMessages.Send', reviewed))) return;
     set({ title: '', text: '' });
@@ -148,7 +149,7 @@ function Compose({ categories, onSent }: { categories: ServiceMessageCategory[];
 }
 
 function Delivery({ message: m }: { message: ServiceMessage }) {
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   const [title, ...lines] = m.text?.text?.split('\n') ?? [];
   const sending = m.state === 'SENDING';
   return (

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Case, CaseDecision } from '@kith/sdk/types';
-import { TextArea, useCommand } from '../cases/forms.tsx';
+import { TextArea, useCaseAction } from '../cases/forms.tsx';
 import { t } from '../../i18n/index.ts';
 import type { Action, ActionResult } from './actions.ts';
 import { submitKeys, useShortcuts } from './keys.tsx';
@@ -63,7 +63,7 @@ function ActionForm({ case: c, action, onClose, onResult }: FormProps & { action
   const set = (patch: CaseDecision) => {
     decision.value = { ...decision.value, ...patch };
   };
-  const { run, busy, error } = useCommand();
+  const { run, busy, error } = useCaseAction();
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
     form.current!.querySelector<HTMLElement>('[required], textarea, [type=submit]')!.focus();

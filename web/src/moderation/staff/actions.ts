@@ -2,7 +2,7 @@
 
 import type { Case, CaseDecision, CaseDecisionOutcome, StaffMemberRole } from '@kith/sdk/types';
 import type { LoadedCase } from '../cases/api.ts';
-import type { useCommand } from '../cases/forms.tsx';
+import type { useCaseAction } from '../cases/forms.tsx';
 import { label } from '../cases/labels.ts';
 import { t } from '../../i18n/index.ts';
 import { me } from '../../store/state.ts';
@@ -22,7 +22,7 @@ export interface Action {
   field?: string;
   required?: boolean;
   hint?: string;
-  send(run: ReturnType<typeof useCommand>['run'], text: string, fields: CaseDecision): Promise<ActionResult>;
+  send(run: ReturnType<typeof useCaseAction>['run'], text: string, fields: CaseDecision): Promise<ActionResult>;
 }
 
 export function availableActions({ case: c, entries, outcomes: offered }: LoadedCase, tribe?: number): Action[] {

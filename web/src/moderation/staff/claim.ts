@@ -4,10 +4,11 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, type KithError } from '../../api/socket.ts';
 import type { QueuedCase } from '@kith/sdk/types';
-import { fetchCase, usePolling, type LoadedCase } from '../cases/api.ts';
+import { fetchCase, type LoadedCase } from '../cases/api.ts';
 import { me } from '../../store/state.ts';
 import { serverNow } from '../../store/time.ts';
 import { useQuery } from '../../store/queries.ts';
+import { usePolling } from '../../store/query.ts';
 
 /** Input renews a claim that is older than this, in ms. A claim lasts 15 minutes, and each renewal is audited. */
 const renewAfter = 5 * 60_000;

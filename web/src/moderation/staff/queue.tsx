@@ -5,7 +5,6 @@ import type { RefObject } from 'preact';
 import { useEffect, useImperativeHandle } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
 import type { ListCasesRequest, QueuedCase } from '@kith/sdk/types';
-import { pollInterval, usePolling } from '../cases/api.ts';
 import { joinLabels, kindIcon, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
@@ -17,6 +16,7 @@ import { isClaimedByOther } from './claim.ts';
 import { showShortcuts, useShortcuts } from './keys.tsx';
 import { caseTitle, Deadline } from './labels.tsx';
 import { strings } from './strings.ts';
+import { usePolling, pollInterval } from '../../store/query.ts';
 
 export interface QueueHandle {
   /** Removes a case from the list. If it is on screen, opens the next one that needs a reviewer. */

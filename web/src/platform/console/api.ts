@@ -1,8 +1,8 @@
 // The console's API client. It uses the same endpoints that operators can call on the admin socket.
 
-import { signal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
+import { signal, useSignal } from '@preact/signals';
 import { clearTabDrafts } from '../../components/tab-drafts.ts';
+import { usePageReturn, usePolling, useQueryState } from '../../store/query.ts';
 
 /**
  * Stores the session secret that must accompany the session cookie. Without localStorage, a reload ends
@@ -79,45 +79,35 @@ export interface Query<T> {
 const requestTimeout = 10_000;
 
 /**
- * useQuery polls an endpoint while the page is visible. `pause` returns the delay in milliseconds, or 0 to
+ * useEndpoint polls an endpoint while the page is visible. `pause` returns the delay in milliseconds, or 0 to
  * stop. `next` derives fields of the next request from the last response.
  */
-export function useQuery<T>(
+export function useEndpoint<T>(
   path: string,
   body?: object,
   pause: (answer?: T) => number = () => 5000,
   next?: (answer: T) => object,
 ): Query<T> {
-  const question = JSON.stringify([path, body]);
-  const [got, set] = useState<{ question?: string; answer?: T; failed?: string }>({});
-  const [round, setRound] = useState(0);
-  useEffect(() => {
-    let [wanted, timer, answer] = [true, 0, got.question === question ? got.answer : undefined];
-    const show = (failed?: string) => {
-      if (wanted) set({ question, answer, failed });
-    };
-    const turn = async (first?: boolean) => {
-      if (first || !document.hidden) {
-        const late = setTimeout(show, requestTimeout, 'The server is responding slowly.');
-        await apiRequest<T>(path, answer && next ? { ...body, ...next(answer) } : body).then(
-          (a) => {
-            answer = a;
-            show();
-          },
-          (error: Error) => show(error.message),
-        );
-        clearTimeout(late);
-      }
-      if (wanted && pause(answer)) timer = self.setTimeout(turn, pause(answer));
-    };
-    void turn(true);
-    return () => {
-      wanted = false;
-      clearTimeout(timer);
-    };
-  }, [question, round]);
-  return { path, body, ...(got.question === question && got), again: () => setRound((n) => n + 1) };
+  const isSlow = useSignal(false);
+  const query = useQueryState<T>(
+    (last) => {
+      const timer = setTimeout(() => {
+        isSlow.value = true;
+      }, requestTimeout);
+      return apiRequest<T>(path, last && next ? { ...body, ...next(last) } : body).finally(() => {
+        clearTimeout(timer);
+        isSlow.value = false;
+      });
+    },
+    { key: JSON.stringify([path, body]), keepsData: true },
+  );
+  const answer = query.data.value ?? undefined;
+  const interval = pause(answer);
+  usePolling(query.refetch, interval > 0, interval);
+  usePageReturn(() => interval > 0 && query.refetch());
+  const failed = isSlow.value ? 'The server is responding slowly.' : query.error.value?.message;
+  return { path, body, answer, failed, again: () => void query.refetch() };
 }
 
-/** noPolling is a `pause` for useQuery that disables polling, for example because every request is audited. */
+/** noPolling is a `pause` for useEndpoint that disables polling, for example because every request is audited. */
 export const noPolling = () => 0;

@@ -1,7 +1,7 @@
 // The tenant's audit log.
 
-import { noPolling, tenant, useQuery } from './api.ts';
-import { Card, Page, Table, usePages } from './components.tsx';
+import { noPolling, tenant, useEndpoint } from './api.ts';
+import { Card, Page, Table, usePager } from './components.tsx';
 import { formatTimestamp } from './metrics.ts';
 
 interface Entry {
@@ -21,12 +21,12 @@ const details = (e: Entry) =>
     .join(' · ');
 
 export function AuditLog() {
-  const [cursor, pager] = usePages('');
+  const [cursor, pager] = usePager('');
   return (
     <Page
       title="Audit log"
       description="What staff and operators did in this tenant, newest first. To search or verify the log, use kith audit."
-      query={useQuery<{ entries: Entry[]; cursor?: string }>('audit', { tenant: tenant.value, cursor }, noPolling)}
+      query={useEndpoint<{ entries: Entry[]; cursor?: string }>('audit', { tenant: tenant.value, cursor }, noPolling)}
     >
       {(page) => (
         <>

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { Icon } from '../../ui/icons.tsx';
-import { noPolling, tenant, useQuery } from './api.ts';
+import { noPolling, tenant, useEndpoint } from './api.ts';
 import { Card, Notice, Page, Table } from './components.tsx';
 import { MetricTile } from './overview.tsx';
 import { checkRelay, type RelayResult } from './relay-check.ts';
@@ -25,7 +25,7 @@ const results: Record<RelayResult, [label: string, advice: string]> = {
 const protocolOf = (url: string) => (url.startsWith('turns:') ? 'TLS' : url.endsWith('=tcp') ? 'TCP' : 'UDP');
 
 export function Calls() {
-  const query = useQuery<RelayStatus>('calls', { tenant: tenant.value }, noPolling);
+  const query = useEndpoint<RelayStatus>('calls', { tenant: tenant.value }, noPolling);
   return (
     <Page
       title="Calls"

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { en } from '../../billing/sponsored/i18n/en.ts';
 import { formatMoneyIn } from '../../i18n/currency.ts';
-import { tenant, useQuery } from './api.ts';
+import { tenant, useEndpoint } from './api.ts';
 import { AudienceDialog, CampaignDialog } from './campaign-dialogs.tsx';
 import { Card, confirmation, Page, PropertyList, runAction, Table } from './components.tsx';
 
@@ -57,7 +57,7 @@ const Status = ({ status }: CampaignItem) => (
   <span class={status === 'RUNNING' ? 'chip good' : 'chip'}>{statuses[status]}</span>
 );
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
-const useCampaigns = () => useQuery<ListCampaignsResponse>('campaigns', { tenant: tenant.value });
+const useCampaigns = () => useEndpoint<ListCampaignsResponse>('campaigns', { tenant: tenant.value });
 
 export function Campaigns() {
   const [query, creating] = [useCampaigns(), useSignal(false)];
@@ -106,7 +106,7 @@ export function Campaigns() {
 
 export function Campaign({ id }: { id: string }) {
   const list = useCampaigns();
-  const stats = useQuery<CampaignStatsResponse>('campaigns/stats', { tenant: tenant.value, id: Number(id) });
+  const stats = useEndpoint<CampaignStatsResponse>('campaigns/stats', { tenant: tenant.value, id: Number(id) });
   const item = list.answer?.items?.find((one) => one.id === Number(id));
   const formatCount = (n?: number) => n?.toLocaleString() ?? `Under ${stats.answer?.min_count}`;
   return (

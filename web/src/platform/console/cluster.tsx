@@ -1,7 +1,7 @@
 // The status of the cluster's replica sets, nodes and gateways, as seen by the current node.
 
 import { Icon } from '../../ui/icons.tsx';
-import { useQuery } from './api.ts';
+import { useEndpoint } from './api.ts';
 import { formatBytes, formatDuration, formatDateTime, formatNumber } from './metrics.ts';
 import { Card, PropertyList, Page, Table } from './components.tsx';
 
@@ -151,7 +151,7 @@ export const Cluster = () => (
   <Page
     title="Cluster"
     description="Every node stores all data of its replica set. A set is available while a majority of its voters are up."
-    query={useQuery<Status>('cluster', undefined, () => 1000)}
+    query={useEndpoint<Status>('cluster', undefined, () => 1000)}
   >
     {({ node, sets, gateways, gateway_invitations, spare, verdict }) =>
       sets.length ? (

@@ -6,6 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { apiRequest, curl, tenant, type Query } from './api.ts';
 import { formatTime, report, type Report } from './metrics.ts';
+import { useAction } from '../../store/action.ts';
 
 interface PageProps<T> {
   title: string;
@@ -58,8 +59,12 @@ export function Page<T>({ title, description, tools, query, children }: PageProp
           <Icon name="warn" />
           {query.failed}
           {query.answer && ' The data below may be out of date.'}
+          <button class="button little" onClick={query.again}>
+            Try again
+          </button>
         </p>
       )}
+      {!query.answer && !query.failed && <progress aria-label="Loading" />}
       {query.answer && children(query.answer)}
     </>
   );
@@ -195,13 +200,9 @@ export function InputForm({
   button: string;
   perform: (text: string) => unknown;
 }) {
-  const [text, busy] = [useSignal(''), useSignal(false)];
-  const send = async (e: Event) => {
-    e.preventDefault();
-    busy.value = true;
-    await perform(text.value.trim());
-    busy.value = false;
-  };
+  const text = useSignal('');
+  const { busy, handler } = useAction();
+  const send = handler(() => perform(text.value.trim()));
   return (
     <form class="action-group" onSubmit={send}>
       <label class="field">
@@ -217,7 +218,7 @@ export function InputForm({
           }}
         />
       </label>
-      <button class="button main" disabled={busy.value}>
+      <button class="button main" disabled={busy}>
         {button}
       </button>
     </form>
@@ -250,10 +251,10 @@ export interface ResultPage<T> {
 }
 
 /**
- * usePages returns the current page's cursor, a function that renders the Previous and Next buttons, and a
+ * usePager returns the current page's cursor, a function that renders the Previous and Next buttons, and a
  * function that goes to the first page.
  */
-export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren, () => void] {
+export function usePager<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren, () => void] {
   const before = useSignal<At[]>([]);
   const now = before.value;
   return [

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { noPolling, tenant, useQuery } from './api.ts';
+import { noPolling, tenant, useEndpoint } from './api.ts';
 import { formatTimestamp, formatDateTime, formatNumber } from './metrics.ts';
 import {
   InputForm,
@@ -12,7 +12,7 @@ import {
   Table,
   ConversationLink,
   useFilter,
-  usePages,
+  usePager,
   UserLink,
   type ResultPage,
 } from './components.tsx';
@@ -30,7 +30,7 @@ interface ConversationInfo {
 }
 
 export function Conversations() {
-  const [after, pages] = usePages();
+  const [after, pages] = usePager();
   return (
     <Page
       title="Conversations"
@@ -39,7 +39,7 @@ export function Conversations() {
           Message content is not shown. <AuditNotice />
         </>
       }
-      query={useQuery<ResultPage<ConversationInfo>>('conversations', { tenant: tenant.value, after }, noPolling)}
+      query={useEndpoint<ResultPage<ConversationInfo>>('conversations', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
@@ -73,8 +73,8 @@ export function Conversations() {
 }
 
 export function Conversation({ id }: { id: string }) {
-  const [after, pages] = usePages();
-  const query = useQuery<ConversationInfo>(
+  const [after, pages] = usePager();
+  const query = useEndpoint<ConversationInfo>(
     'conversation',
     { tenant: tenant.value, id: /^\d{1,16}$/.test(id) ? Number(id) : 0, after },
     noPolling,
@@ -133,7 +133,7 @@ export function Live() {
     useSignal(false),
   ];
   const who = useMemo(() => String(Math.random()).slice(2), []);
-  const query = useQuery<Tail>(
+  const query = useEndpoint<Tail>(
     'live',
     { tenant: tenant.value, who },
     () => liveEvery,

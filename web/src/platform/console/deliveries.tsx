@@ -1,7 +1,7 @@
 // The pages for webhooks, dead letters and a development server's verification codes.
 
 import { useEffect } from 'preact/hooks';
-import { noPolling, tenant, useQuery } from './api.ts';
+import { noPolling, tenant, useEndpoint } from './api.ts';
 import { count, formatTimestamp, formatDuration, formatNumber, report } from './metrics.ts';
 import { runAction, Card, PropertyList, Page, Table, ConversationLink } from './components.tsx';
 
@@ -32,7 +32,7 @@ const AttemptResult = ({ to: a }: { to: Attempt }) => (
 );
 
 export function Webhooks() {
-  const query = useQuery<Webhook>('webhooks', { tenant: tenant.value }, often);
+  const query = useEndpoint<Webhook>('webhooks', { tenant: tenant.value }, often);
   const again = (a?: Attempt) =>
     runAction(
       'webhooks/again',
@@ -110,7 +110,7 @@ interface DeadLetter {
 }
 
 export function DeadLetters() {
-  const query = useQuery<{ total: number; letters: DeadLetter[] }>('deadletters', undefined, noPolling);
+  const query = useEndpoint<{ total: number; letters: DeadLetter[] }>('deadletters', undefined, noPolling);
   useEffect(() => {
     if (query.answer) query.again();
   }, [report.value.dead_letters > 0]); // Refetch rarely, because the request scans all timers.
@@ -156,7 +156,7 @@ export const Mailbox = () => (
   <Page
     title="Mailbox"
     description="A development server doesn’t send email or SMS. Verification codes appear here, newest first."
-    query={useQuery<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
+    query={useEndpoint<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
   >
     {({ codes }) => (
       <Card>

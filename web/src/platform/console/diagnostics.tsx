@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { DiagnosticCount, DiagnosticCountMetric } from '@kith/sdk/types';
-import { noPolling, tenant, useQuery } from './api.ts';
+import { noPolling, tenant, useEndpoint } from './api.ts';
 import { Card, Page, Table, Tabs } from './components.tsx';
 import { formatNumber } from './metrics.ts';
 
@@ -27,7 +27,7 @@ export function Diagnostics() {
       title="Crashes and usage"
       description="Totals from users who opted in. Days are in UTC."
       tools={<Tabs all={periods} now={days} choose={setDays} />}
-      query={useQuery<{ counts?: DiagnosticCount[] }>('diagnostics', request, noPolling)}
+      query={useEndpoint<{ counts?: DiagnosticCount[] }>('diagnostics', request, noPolling)}
     >
       {({ counts = [] }) => (
         <>

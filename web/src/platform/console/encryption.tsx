@@ -1,6 +1,6 @@
 // The page for encryption at rest.
 
-import { useQuery } from './api.ts';
+import { useEndpoint } from './api.ts';
 import { Card, Page, PropertyList, Table, runAction } from './components.tsx';
 import { formatBytes, formatDateTime } from './metrics.ts';
 
@@ -26,7 +26,7 @@ interface Status {
 const warnIf = (warn: unknown, text: string) => (warn ? <span class="chip warn">{text}</span> : text);
 
 export function Encryption() {
-  const query = useQuery<Status>('encryption', {});
+  const query = useEndpoint<Status>('encryption', {});
   const check = () => runAction('encryption', { probe: true }, 'Checked the key holders.').then(query.again);
   return (
     <Page title="Encryption at rest" description={query.answer?.summary} query={query}>

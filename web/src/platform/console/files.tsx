@@ -1,7 +1,7 @@
 // The files page: the largest consumers of file storage.
 
 import { useEffect } from 'preact/hooks';
-import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
+import { apiRequest, noPolling, tenant, useEndpoint } from './api.ts';
 import { formatBytes, formatDay, formatNumber } from './metrics.ts';
 import { Card, confirmation, Page, PropertyList, showToast, Table, UserLink } from './components.tsx';
 
@@ -24,7 +24,7 @@ const mebibyte = 1 << 20;
 /** Files does not poll, because each request scans the tenant's accounts and is audited. */
 export function Files() {
   // If the address names no tenant, the server picks the largest.
-  const query = useQuery<FileUsage>('files/usage', { tenant: location.search.slice(1) }, noPolling);
+  const query = useEndpoint<FileUsage>('files/usage', { tenant: location.search.slice(1) }, noPolling);
   const largest = query.answer?.tenant;
   useEffect(() => {
     if (largest && largest !== tenant.value) location.replace(`?${largest}#/files`);

@@ -6,7 +6,7 @@ import { useEffect } from 'preact/hooks';
 import '../../ui/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../../ui/icons.tsx';
-import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
+import { signIn, signOut, signInError, tenant, useEndpoint } from './api.ts';
 import { Calls } from './calls.tsx';
 import { Campaign, Campaigns } from './campaigns.tsx';
 import { Cluster } from './cluster.tsx';
@@ -58,7 +58,7 @@ const places: NavItem[] = [
 const address = signal('');
 
 function Console() {
-  const query = useQuery<Report>('overview', { span: span.value });
+  const query = useEndpoint<Report>('overview', { span: span.value });
   if (query.answer) report.value = query.answer;
   if (!report.value) return query.failed ? <SignIn why={query.failed} /> : null;
   const { tenants } = report.value.server;

@@ -2,7 +2,7 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { Icon } from '../../ui/icons.tsx';
-import { noPolling, tenant, useQuery, type Query } from './api.ts';
+import { noPolling, tenant, useEndpoint, type Query } from './api.ts';
 import { Chart, Sparkline } from './chart.tsx';
 import { formatBytes, formatNumber, report, size, type Metric, type Report } from './metrics.ts';
 import { Card, Notice, Page, Table, Tabs } from './components.tsx';
@@ -96,7 +96,7 @@ export function MetricTile({
 }
 
 function LargestTables() {
-  const { tables = [], counted = 1 } = useQuery<Tables>('storage', { tenant: tenant.value }, noPolling).answer ?? {};
+  const { tables = [], counted = 1 } = useEndpoint<Tables>('storage', { tenant: tenant.value }, noPolling).answer ?? {};
   return (
     <Card
       title={counted < 1 ? 'Storage by table (estimated)' : 'Storage by table'}

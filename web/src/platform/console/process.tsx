@@ -1,7 +1,7 @@
 // The log and configuration pages.
 
 import { useSignal } from '@preact/signals';
-import { useQuery } from './api.ts';
+import { useEndpoint } from './api.ts';
 import { formatTimestamp, formatNumber } from './metrics.ts';
 import { Card, Page, Table, Tabs, useFilter } from './components.tsx';
 
@@ -26,7 +26,7 @@ export function Log() {
     <Page
       title="Logs"
       description="The last 1,000 log lines since startup, newest first."
-      query={useQuery<{ lines: Line[] }>('log', {}, () => 2000)}
+      query={useEndpoint<{ lines: Line[] }>('log', {}, () => 2000)}
     >
       {({ lines }) => (
         <>
@@ -84,7 +84,7 @@ export function Configuration() {
     <Page
       title="Configuration"
       description="Current settings, with secrets hidden. To change one, edit the configuration file and send SIGHUP to the server. Changes that require a restart are marked."
-      query={useQuery<{ settings: Setting[] }>('configuration', {})}
+      query={useEndpoint<{ settings: Setting[] }>('configuration', {})}
     >
       {({ settings }) => (
         <>

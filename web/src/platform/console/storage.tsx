@@ -1,6 +1,6 @@
 // The storage and backup pages.
 
-import { noPolling, tenant, useQuery } from './api.ts';
+import { noPolling, tenant, useEndpoint } from './api.ts';
 import { formatBytes, formatTimestamp, formatDuration, formatDateTime, formatNumber, report } from './metrics.ts';
 import { runAction, InputForm, Card, PropertyList, Page, Table, useFilter, UserLink } from './components.tsx';
 
@@ -34,7 +34,7 @@ const budgetTitles = { writes: 'Top writers today (UTC)', uploads: 'Top uploader
 
 /** DailyBudgets lists the accounts that have stored the most today. It does not poll, because each request is audited. */
 function DailyBudgets() {
-  const { answer, failed } = useQuery<{ budgets: Budget[] }>('storage/budgets', { tenant: tenant.value }, noPolling);
+  const { answer, failed } = useEndpoint<{ budgets: Budget[] }>('storage/budgets', { tenant: tenant.value }, noPolling);
   if (failed) return <p role="alert">Couldn’t load daily budgets: {failed}</p>;
   return (
     <>
@@ -81,7 +81,7 @@ export function Storage() {
     <Page
       title="Storage"
       description={`Purpose, retention and size of each table. Sizes are uncompressed and cover all tenants. Retention is shown for tenant ${tenant.value}.`}
-      query={useQuery('storage', { tenant: tenant.value }, whileCounting)}
+      query={useEndpoint('storage', { tenant: tenant.value }, whileCounting)}
     >
       {({ counted, at, tables }) => (
         <>
@@ -150,7 +150,7 @@ function SafeCommit(log: { continuous: boolean; safe_commit?: string; lag_second
 }
 
 export function Backups() {
-  const query = useQuery<{
+  const query = useEndpoint<{
     destination: string;
     schedule: string;
     last?: string;

@@ -1,6 +1,6 @@
 // A tenant's quotas and daily usage.
 
-import { useQuery } from './api.ts';
+import { useEndpoint } from './api.ts';
 import { Card, Table } from './components.tsx';
 import { formatBytes, formatDay } from './metrics.ts';
 
@@ -43,7 +43,7 @@ function QuotaState({ of: q }: { of: Quota }) {
 }
 
 export function TenantUsage({ tenant }: { tenant: string }) {
-  const { answer, failed } = useQuery<{ quotas: Quota[]; days: UsageDay[] }>('tenants/usage', { tenant });
+  const { answer, failed } = useEndpoint<{ quotas: Quota[]; days: UsageDay[] }>('tenants/usage', { tenant });
   if (!answer) return failed ? <p class="soft">{failed}</p> : null;
   return (
     <>

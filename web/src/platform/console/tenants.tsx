@@ -3,8 +3,8 @@
 import { useSignal } from '@preact/signals';
 import { readTabDraft } from '../../components/tab-drafts.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { apiRequest, tenant, useQuery } from './api.ts';
-import { Card, confirmation, Page, PropertyList, runAction, showToast, Table, usePages } from './components.tsx';
+import { apiRequest, tenant, useEndpoint } from './api.ts';
+import { Card, confirmation, Page, PropertyList, runAction, showToast, Table, usePager } from './components.tsx';
 import { CopyField, Field, FormDialog } from './form-dialog.tsx';
 import { formatDateTime, report } from './metrics.ts';
 import { TenantUsage } from './tenant-usage.tsx';
@@ -50,8 +50,8 @@ const State = ({ of: t }: { of: TenantInfo }) =>
 
 export function Tenants() {
   const [prefix, creating, last] = [useSignal(''), useSignal(false), useSignal<TenantPage | undefined>(undefined)];
-  const [after, pages, toFirstPage] = usePages('');
-  const query = useQuery<TenantPage>('tenants', { prefix: prefix.value, after, limit: pageSize });
+  const [after, pages, toFirstPage] = usePager('');
+  const query = useEndpoint<TenantPage>('tenants', { prefix: prefix.value, after, limit: pageSize });
   if (query.answer) last.value = query.answer; // Keep the search field mounted while the next result loads.
   const show = (open: boolean) => () => {
     creating.value = open;
@@ -109,7 +109,7 @@ export function Tenants() {
 }
 
 export function Tenant({ id }: { id: string }) {
-  const query = useQuery<TenantPage>('tenants', { prefix: id, limit: 1 });
+  const query = useEndpoint<TenantPage>('tenants', { prefix: id, limit: 1 });
   const t = query.answer?.tenants.find((one) => one.tenant === id);
   const tools = t && (
     <a class="button little" href={`?${id}#/users`}>

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
-import { noPolling, tenant, useQuery } from './api.ts';
+import { noPolling, tenant, useEndpoint } from './api.ts';
 import { formatDay, formatDateTime } from './metrics.ts';
 import {
   runAction,
@@ -13,7 +13,7 @@ import {
   Page,
   Table,
   toUser,
-  usePages,
+  usePager,
   UserLink,
   type ResultPage,
 } from './components.tsx';
@@ -97,9 +97,13 @@ export function Users() {
   const words = useSignal('');
   const inviting = useSignal(false);
   const loaded = useSignal(false);
-  const [after, pages, toFirstPage] = usePages();
-  const query = useQuery<ResultPage<Person>>('users', { tenant: tenant.value, query: words.value, after }, noPolling);
-  const invitations = useQuery<InvitationList>('invitations', { tenant: tenant.value }, noPolling);
+  const [after, pages, toFirstPage] = usePager();
+  const query = useEndpoint<ResultPage<Person>>(
+    'users',
+    { tenant: tenant.value, query: words.value, after },
+    noPolling,
+  );
+  const invitations = useEndpoint<InvitationList>('invitations', { tenant: tenant.value }, noPolling);
   const find = (text: string) => {
     words.value = text;
     toFirstPage();
@@ -145,8 +149,8 @@ export function Users() {
 }
 
 function Invitees({ of: id }: { of: string }) {
-  const [after, pages] = usePages();
-  const query = useQuery<ResultPage<Person>>('users', { tenant: tenant.value, invited_by: id, after }, noPolling);
+  const [after, pages] = usePager();
+  const query = useEndpoint<ResultPage<Person>>('users', { tenant: tenant.value, invited_by: id, after }, noPolling);
   const none = after ? 'No more users.' : 'No invited users.';
   return (
     <>
@@ -169,7 +173,7 @@ const Inviter = ({ of: { invited_by: by } }: { of: Person }) =>
   );
 
 export function User({ id }: { id: string }) {
-  const query = useQuery<Person>('user', { tenant: tenant.value, user: id }, noPolling);
+  const query = useEndpoint<Person>('user', { tenant: tenant.value, user: id }, noPolling);
   const name = query.answer?.name ?? id;
   const Dialog = useSignal<ComponentType<UserDialogProps> | undefined>(undefined);
   const show = (dialog?: ComponentType<UserDialogProps>) => () => {

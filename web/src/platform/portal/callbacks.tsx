@@ -18,14 +18,14 @@ import {
   showSheet,
   Warning,
 } from './components.tsx';
-import { command, refetchAll, useQuery, type AppPageProps } from './state.ts';
+import { command, refetchAll, useMethod, type AppPageProps } from './state.ts';
 import { strings } from './strings.ts';
 
 /** The server's default timeout for a pre-send callback, in ms. */
 const defaultTimeout = 200;
 
 export function Callbacks({ app: { app } }: AppPageProps) {
-  const { data, error } = useQuery('Apps.Callbacks', { app });
+  const { data, error } = useMethod('Apps.Callbacks', { app });
   const remove = ({ id }: AppCallback) =>
     confirm(strings.removeCallback, strings.removeCallbackHint, t.remove, () =>
       command('Apps.RemoveCallback', { app, id }).catch(showError),

@@ -10,6 +10,7 @@ import { Icon, type IconName } from '../../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { errorText } from './state.ts';
 import { strings } from './strings.ts';
+import { useAction } from '../../store/action.ts';
 
 interface Parent {
   children?: ComponentChildren;
@@ -55,15 +56,14 @@ export function ActionButton({
   look = '',
   children,
 }: { action: () => Promise<unknown>; look?: string } & Parent) {
-  const busy = useSignal(false);
-  const run = async () => {
-    if (busy.value) return;
-    busy.value = true;
-    await action().catch(showError);
-    busy.value = false;
-  };
+  const { busy, run } = useAction();
   return (
-    <button type="button" class={`button ${look}`} aria-disabled={busy.value} onClick={run}>
+    <button
+      type="button"
+      class={`button ${look}`}
+      aria-disabled={busy}
+      onClick={() => run(() => action().catch(showError))}
+    >
       {children}
     </button>
   );

@@ -5,7 +5,7 @@ import { formatDateTime, formatRelative } from '../../i18n/index.ts';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { CopyRow, Form, Labeled, PageHeader, showSecret, showSheet, Snippet, Warning } from './components.tsx';
 import { curl, secretPlaceholder } from './quick-start.tsx';
-import { command, rememberSecret, restUrl, useQuery, type AppPageProps } from './state.ts';
+import { command, rememberSecret, restUrl, useMethod, type AppPageProps } from './state.ts';
 import { strings } from './strings.ts';
 
 /** How long a replaced secret can stay valid, in seconds. The first is the default. */
@@ -34,7 +34,7 @@ function showRotateForm(app: AppItem) {
 }
 
 export function Keys({ app }: AppPageProps) {
-  const { data, error } = useQuery('Apps.Get', { app: app.app });
+  const { data, error } = useMethod('Apps.Get', { app: app.app });
   const tokenRequest = { grant_type: 'client_credentials', client_id: app.client_id, client_secret: secretPlaceholder };
   return (
     <>

@@ -23,7 +23,7 @@ import { PageHeader, Warning } from './components.tsx';
 import { Keys } from './keys.tsx';
 import { QuickStart } from './quick-start.tsx';
 import { AppSettings } from './settings.tsx';
-import { formatLongDate, path, toApp, useQuery, type AppPageProps } from './state.ts';
+import { formatLongDate, path, toApp, useMethod, type AppPageProps } from './state.ts';
 import { strings } from './strings.ts';
 import { QuotaWarnings, Usage } from './usage.tsx';
 import './portal.css';
@@ -58,7 +58,7 @@ function Portal() {
 }
 
 function Dashboard() {
-  const { data, error } = useQuery('Apps.List', {});
+  const { data, error } = useMethod('Apps.List', {});
   if (data && !data.developer) return <Onboarding />;
   if (!data && !error) return null;
   const [section, name] = path.value;
@@ -88,7 +88,7 @@ function Section({ list }: { list: ListAppsResponse }) {
 }
 
 function AppPage({ app, plans }: { app: AppItem; plans: AppPlan[] }) {
-  const usage = useQuery('Apps.Usage', { app: app.app });
+  const usage = useMethod('Apps.Usage', { app: app.app });
   const { Page } = currentAppPage();
   return (
     <>

@@ -10,14 +10,14 @@ import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { closeSheet } from '../../ui/sheet.tsx';
 import { ActionButton, Field, Form, Labeled, PageHeader, showSheet, Warning } from './components.tsx';
-import { command, useQuery, type AppPageProps } from './state.ts';
+import { command, useMethod, type AppPageProps } from './state.ts';
 import { strings } from './strings.ts';
 
 /** The server returns this instead of a secret's value. */
 const hiddenValue = '(not shown)';
 
 export function AppSettings({ app: { app = '' } }: AppPageProps) {
-  const { data, error } = useQuery('Apps.Get', { app });
+  const { data, error } = useMethod('Apps.Get', { app });
   const filter = useSignal('');
   const settings = data?.settings?.filter(({ key }) => key!.includes(filter.value));
   return (

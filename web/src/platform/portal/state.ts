@@ -1,13 +1,15 @@
 // The portal's route, requests and shared state.
 
-import { computed, signal, useSignal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { computed, signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { httpCall } from '../../api/http.ts';
 import type { Method, Reply, Request } from '../../api/socket.ts';
 import type { AppItem, AppPlan, AppUsageResponse } from '@kith/sdk/types';
 import { cachedFormatter } from '../../i18n/index.ts';
 import { route } from '../../route.ts';
 import { strings } from './strings.ts';
+import { useQuery } from '../../store/queries.ts';
+import { usePolling } from '../../store/query.ts';
 
 /** path holds the segments of the URL fragment, such as ['apps', 'shop', 'keys']. */
 export const path = computed(() => route.value && location.hash.split('/').slice(1));
@@ -56,29 +58,14 @@ export interface Query<T> {
   error?: string;
 }
 
-/** Apps have no events, so queries repeat at this interval (ms) while the page is visible. */
-const pollInterval = 10_000;
-
-/** useQuery keeps a response up to date. To change the request, remount the component with a new key. */
-export function useQuery<M extends Method>(method: M, request: Request<M>): Query<Reply<M>> {
-  const result = useSignal<Query<Reply<M>>>({});
-  const order = useRef({ sent: 0, shown: 0 }).current;
+/** useMethod keeps a method's response up to date. Apps have no events, so it polls. */
+export function useMethod<M extends Method>(method: M, request: Request<M>): Query<Reply<M>> {
+  const key = JSON.stringify([method, request]);
+  const [data, refetch, error] = useQuery(() => httpCall(method, request), undefined, { key, keepsData: true });
+  usePolling(refetch);
   useEffect(() => {
-    const refetch = async () => {
-      const turn = ++order.sent;
-      const next = await httpCall(method, request).then(
-        (data) => ({ data }),
-        (error) => ({ data: result.value.data, error: errorText(error) }),
-      );
-      if (turn > order.shown) [order.shown, result.value] = [turn, next];
-    };
-    void refetch();
     mountedQueries.add(refetch);
-    const timer = setInterval(() => document.hidden || refetch(), pollInterval);
-    return () => {
-      mountedQueries.delete(refetch);
-      clearInterval(timer);
-    };
-  }, []);
-  return result.value;
+    return () => void mountedQueries.delete(refetch);
+  }, [refetch]);
+  return { data: data.value ?? undefined, error: error.value && errorText(error.value) };
 }

@@ -3,7 +3,6 @@
 import { useSignal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import { commonGroups } from '../../store/acquaintances.ts';
-import { usePages } from '../../store/pagination.ts';
 import { moveFocus } from '../../ui/keyboard.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
@@ -16,6 +15,7 @@ import { formatNumber, t } from '../../i18n/index.ts';
 import { recordAccepted } from '../../store/requesters.ts';
 import { openOwnPage, followRequests } from '../../store/follows.ts';
 import { strings } from './strings.ts';
+import { usePagedQuery } from '../../store/queries.ts';
 
 type ListKind = 'Followers' | 'Followed';
 
@@ -41,7 +41,7 @@ export function FollowCounts({ person: { user_id, followers = 0, followed = 0 } 
 const listing = (user_id: string, which: ListKind) => () => {
   const own = user_id === me.value;
   const removed = useSignal<readonly string[]>([]);
-  const { items, end, whole } = usePages<string>(
+  const { items, end, whole } = usePagedQuery(
     async (cursor) => {
       const { user_ids = [], cursor: next } = await call(`Pages.${which}`, {
         user_id,
@@ -50,7 +50,10 @@ const listing = (user_id: string, which: ListKind) => () => {
       });
       return { items: user_ids, cursor: next };
     },
-    (existing, more) => [...existing, ...more],
+    (page) => page.items,
+    undefined,
+    (item) => item,
+    { showsRefusal: true },
   );
   const shown = (items.value ?? []).filter((id) => !removed.value.includes(id));
   const remove = (id: string) => {

@@ -1,0 +1,2 @@
+/** The delay between polls, in ms. Payments have no events, and are polled only while a sheet waits for them. */
+export const paymentPollInterval = 700;

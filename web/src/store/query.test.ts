@@ -1,0 +1,54 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { createAction } from './action.ts';
+import { createQuery, retryDelay } from './query.ts';
+
+const transient = Object.assign(new Error('busy'), { retryable: true });
+
+afterEach(() => vi.useRealTimers());
+
+test('refetches during a request become one request after it', async () => {
+  const first = Promise.withResolvers<string>();
+  const fetcher = vi.fn().mockReturnValueOnce(first.promise).mockResolvedValue('new');
+  const query = createQuery<string>(fetcher);
+  void query.refetch();
+  await vi.waitFor(() => expect(fetcher).toHaveBeenCalled());
+  const later = [query.refetch(), query.refetch()];
+  first.resolve('old');
+  await Promise.all(later);
+  expect(fetcher.mock.calls).toEqual([[undefined], ['old']]);
+  expect(query.data.value).toBe('new');
+});
+
+test('a transient error keeps the data, and is retried until the query stops', async () => {
+  vi.useFakeTimers();
+  const fetcher = vi.fn().mockRejectedValueOnce(transient).mockResolvedValueOnce('new').mockRejectedValue(transient);
+  const query = createQuery<string>(fetcher, { initial: 'old' });
+  await query.refetch();
+  expect([query.data.value, query.error.value]).toEqual(['old', transient]);
+  await vi.advanceTimersByTimeAsync(retryDelay);
+  expect([query.data.value, query.error.value]).toEqual(['new', undefined]);
+  await query.refetch();
+  query.stop();
+  await vi.advanceTimersByTimeAsync(retryDelay);
+  expect(fetcher).toHaveBeenCalledTimes(3);
+});
+
+test.each([
+  [false, null],
+  [true, 'old'],
+])('after a permanent error with keepsData %s, the data is %s', async (keepsData, want) => {
+  const query = createQuery(() => Promise.reject(new Error('forbidden')), { initial: 'old', keepsData });
+  await query.refetch();
+  expect(query.data.value).toBe(want);
+  expect(query.error.value?.message).toBe('forbidden');
+});
+
+test('a double tap starts an action once, and a failed action can be started again', async () => {
+  const action = createAction();
+  const task = vi.fn().mockRejectedValueOnce(new Error('refused')).mockResolvedValue('done');
+  await Promise.all([action.run(task), action.run(task)]);
+  expect(task).toHaveBeenCalledTimes(1);
+  expect(action.error.value).toBe('refused');
+  expect(await action.run(task)).toBe('done');
+  expect([action.busy.value, action.error.value]).toEqual([false, '']);
+});
