@@ -316,8 +316,7 @@ async function begin() {
   if (inPortal) return (await import('./platform/portal/entry.ts')).startPortal();
   const linked = location.hash.length > 2;
   const signedIn = await followLink();
-  const who = session();
-  if (who) await startSession(who);
+  if (session()) await startSession();
   render(<App />, document.getElementById('kith')!);
   startDiagnostics();
   guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));

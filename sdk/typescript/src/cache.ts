@@ -3,8 +3,8 @@
 import { effect } from '@preact/signals-core';
 import { KithError } from './errors.ts';
 import { empty, type Log } from './log.ts';
-import type { Storage } from './storage.ts';
 import { createTimers } from './timers.ts';
+import type { UserStorage } from './user-storage.ts';
 
 const prefix = 'cache:';
 
@@ -22,29 +22,47 @@ function isValid([key, value]: [string, unknown]): boolean {
   return isList(key.startsWith('log:') ? (value as Log | undefined)?.rows : value);
 }
 
-/** createCache returns a cache. Unless `isWriter` is set, it stores nothing until `takeOver`. */
-export function createCache(storage: Storage, onError: (error: unknown) => void, isWriter = true) {
+export type Cache = ReturnType<typeof createCache>;
+
+/** createCache returns a cache. It stores nothing until `load` or `takeOver` makes it the writer. */
+export function createCache(storage: UserStorage, onError: (error: unknown) => void) {
   const timers = createTimers();
+  /** The functions that return each row's current value, by storage key. */
   const readers = new Map<string, () => unknown>();
   const dirty = new Set<string>();
+  let isWriter = false;
+  let isCleared = false;
   let scheduled = false;
   let failing = false;
   let lastWrite = Promise.resolve();
+  let stop!: () => void;
+  /** Resolves once this client will write no more, so that another tab can. */
+  const stopped = new Promise<void>((resolve) => (stop = resolve));
 
   /** load returns the cached values. It drops all of them if one is unreadable, or if the storage has lost data. */
-  async function load(hasLostData: () => boolean): Promise<Map<string, unknown>> {
+  async function load(isOnlyClient: boolean): Promise<Map<string, unknown>> {
+    isWriter = isOnlyClient;
     const values = new Map<string, unknown>();
     for (const [key, row] of await storage.read(prefix))
       values.set(key.slice(prefix.length), Array.isArray(row) && row[0] === version ? row[1] : undefined);
     const valid = [...values].every(isValid);
-    if (valid && !hasLostData()) return values;
+    if (valid && !storage.hasLostData) return values;
     if (!valid) onError(new KithError('storage', 'the cache is unreadable and was dropped'));
-    for (const key of values.keys()) dirty.add(key);
+    for (const key of values.keys()) dirty.add(prefix + key);
     await flush(); // Deletes the keys, because they have no reader yet.
     return new Map();
   }
 
+  /** autosave stores a part of the synced state whenever its signals change. */
   function autosave(key: string, read: () => unknown) {
+    autosaveRow(prefix + key, () => {
+      const value = read();
+      return value === undefined || value === empty ? undefined : [version, value];
+    });
+  }
+
+  /** autosaveRow is like autosave, but stores the value unchanged under the given key. */
+  function autosaveRow(key: string, read: () => unknown) {
     readers.set(key, read);
     let first = true;
     effect(() => {
@@ -67,16 +85,11 @@ export function createCache(storage: Storage, onError: (error: unknown) => void,
   async function write() {
     scheduled = false;
     if (!isWriter) return;
-    const changes = [...dirty].map((key) => [key, readers.get(key)?.()] as const);
+    const changes = [...dirty].map((key) => [key, isCleared ? undefined : readers.get(key)?.()] as const);
     if (!changes.length) return;
     dirty.clear();
     try {
-      await storage.write(
-        changes.map(([key, value]) => [
-          prefix + key,
-          value === undefined || value === empty ? undefined : [version, value],
-        ]),
-      );
+      await storage.writeDurably(changes);
       failing = false;
     } catch (error) {
       for (const [key] of changes) markDirty(key);
@@ -89,15 +102,30 @@ export function createCache(storage: Storage, onError: (error: unknown) => void,
 
   /** takeOver replaces the cache that another tab wrote, which may match a different sync token. */
   async function takeOver() {
-    for (const key of (await storage.read(prefix)).keys()) markDirty(key.slice(prefix.length));
+    for (const key of (await storage.read(prefix)).keys()) markDirty(key);
     for (const key of readers.keys()) markDirty(key);
     isWriter = true;
+    if (!isCleared) return;
+    await flush();
+    handOver();
+    stop();
+  }
+
+  /** handOver stops writing until the next takeOver. */
+  function handOver() {
+    isWriter = false;
+  }
+
+  /** clear deletes the cache and stops writing it. If another tab is the writer, that happens once it has closed. */
+  async function clear() {
+    isCleared = true;
+    if (isWriter) await takeOver();
   }
 
   function close() {
     timers.close();
-    return flush();
+    return flush().finally(stop);
   }
 
-  return { load, autosave, flush, takeOver, close };
+  return { load, autosave, autosaveRow, flush, takeOver, handOver, clear, close, stopped };
 }

@@ -1,31 +1,38 @@
 import { batch, computed, signal, type ReadonlySignal } from '@preact/signals-core';
-import { createCache } from './cache.ts';
+import { createCache, type Cache } from './cache.ts';
 import { countUnread, listChats, type Chat } from './chat.ts';
 import { codeSignedOut, createCore, revokedReasons, type Core, type Person, type SyncEvent } from './core.ts';
 import { createDeliveryReports } from './delivery.ts';
 import { encryptionRequired, guardEncryptedChats } from './encrypted-chats.ts';
-import { fromProblem, KithError } from './errors.ts';
-import { Files, type DownloadOptions, type SendFileOptions, type UploadOptions } from './files.ts';
+import { withEpoch } from './epoch.ts';
+import { fromProblem, KithError, type Problem } from './errors.ts';
+import { Files, type AddFile, type DownloadOptions, type SendFileOptions } from './files.ts';
+import type { UploadOptions, UploadProgress } from './files.ts';
 import { post, withToken } from './http.ts';
 import { createLifecycle } from './lifecycle.ts';
+import { createLiveState, type LiveState } from './live-state.ts';
 import { find, fromPage } from './log.ts';
 import type { Method, Reply, Request } from './methods.ts';
 import { observable, observableList } from './observable.ts';
+import type { ClientOptions, PluginHandle, StartOptions } from './options.ts';
+import type { EnqueueOptions } from './outbox-item.ts';
 import { createOutbox, loadOutbox, trackSentMessages, type Outbox } from './outbox.ts';
 import { platform } from './platform.ts';
 import { watchUser, type WatchedUser } from './presence.ts';
 import { createPush } from './push.ts';
+import { createQueuedBlobs, type QueuedBlobs } from './queued-blobs.ts';
 import { deleteOrphans } from './queued-files.ts';
 import { shared } from './shared.ts';
 import { memoryStorage, type Storage } from './storage.ts';
 import { httpMethods } from './tables.gen.ts';
-import { joinTabs } from './tabs.ts';
+import { createTabs, type SignOut } from './tabs.ts';
 import { withText } from './text.ts';
 import { followingValues, openThreadList, type Following, type ThreadList } from './thread-list.ts';
 import { createThreads, type Threads } from './threads.ts';
 import { createTimelines, type Timeline } from './timeline.ts';
-import { retryDelay, withTimeout, type Backoff } from './timers.ts';
+import { retryDelay, withTimeout } from './timers.ts';
 import { isSameSession, parseToken, type Auth } from './token.ts';
+import type { TransferOptions } from './tus.ts';
 import type { Content, FilePlace, PushAddress } from './types.ts';
 import { UserStorage, type Owner } from './user-storage.ts';
 
@@ -47,51 +54,18 @@ const codeRestricted = 4503;
 /** The storage keys that record which chats must be encrypted start with this. */
 const pinPrefix = 'encrypted:';
 
-/** ClientOptions configure a client. Set one of `token`, `getToken` and `auth`. */
-export interface ClientOptions {
-  /** The server's address, such as "https://chat.example.com". */
-  url: string;
-  /** An access token. Without `getToken`, the client is signed out when it expires. */
-  token?: string;
-  /** Fetches a new access token from your backend. Errors are retried, except a KithError with the code `unauthorized`. */
-  getToken?(): Promise<string>;
-  /** A session of Kith's built-in sign-in. */
-  auth?: Auth;
-  /**
-   * The expected user. If the storage has their data, `open` returns it without waiting for a token. A token of
-   * another user ends the session with the reason `session_mismatch`.
-   */
-  userId?: string;
-  /** Keeps the socket open after `setForeground(false)`, as a browser tab or an app with calls needs. */
-  stayConnected?: boolean;
-  /** Holds the cache and the outbox. The default is memory, so unsent messages are lost when the app exits. */
-  storage?: Storage;
-  /** Optional modules, such as encryption. */
-  plugins?: readonly Plugin[];
-  /** Receives errors that no call can report, such as a corrupt storage. The default logs them. */
-  onError?(error: KithError): void;
-  /** Describes this device in the user's device list. */
-  device?: { model?: string; os?: string; app?: string; network_type?: string; carrier?: string };
-  /** The limit on outbox items. The default is 1,000. */
-  maxOutbox?: number;
-  /** Bounds the delay of reconnects and retries. */
-  backoff?: Backoff;
-  /** Replaces Date.now. */
-  now?(): number;
-  /** Replaces the WebSocket constructor. */
-  websocket?: unknown;
-  /** Replaces the global fetch. */
-  fetch?: typeof fetch;
+/** CallOptions configure KithClient.call. */
+export interface CallOptions {
+  /** Uses the socket as it is: the call neither connects in the background, nor uses HTTP after the session has ended. */
+  passive?: boolean;
 }
 
-/** Plugin attaches an optional module. It runs after the cache has loaded, and before anything is sent. */
-export type Plugin = (kith: KithClient) => PluginHandle | void | Promise<PluginHandle | void>;
-
-/** PluginHandle ends a plugin's work. */
-export interface PluginHandle {
-  close?(): unknown;
-  /** Deletes data outside the client's storage. A local or remote sign-out calls it after `close`. */
-  erase?(options: { keepOutbox: boolean }): unknown;
+/** HttpCallOptions configure KithClient.callHttp. */
+export interface HttpCallOptions {
+  /** In ms. The default is 15 seconds. */
+  timeout?: number;
+  /** Supplies the token in place of the client, as during a new sign-in. */
+  auth?: Auth;
 }
 
 /** Status is `connecting` while offline or in the background. After `signed_out` or `closed`, open a new client to continue. */
@@ -107,6 +81,11 @@ export class KithClient {
   readonly options: ClientOptions;
   /** The state of the connection. */
   readonly status: ReadonlySignal<Status>;
+  /**
+   * Why the session has ended, unless this client signed out. For a disconnect, `params.close_code` has the server's
+   * code. Otherwise, the error is that of the token.
+   */
+  readonly sessionError: ReadonlySignal<KithError | undefined>;
   /** The chat list: pinned chats first, and then by latest message. */
   readonly chats: ReadonlySignal<readonly Chat[]>;
   /** The number of unread messages, including message requests, but not muted and archived chats. */
@@ -120,6 +99,8 @@ export class KithClient {
   readonly outbox: Outbox;
   /** The bytes sent so far by running `sendFile` uploads, by message ID. */
   readonly uploadProgress: ReadonlySignal<ReadonlyMap<string, number>>;
+  /** Like uploadProgress, but also says which uploads are waiting. */
+  readonly uploads: ReadonlySignal<ReadonlyMap<string, UploadProgress>>;
   /**
    * Events and signals. A chat's events arrive once and in order, including the latest 20 that were missed while
    * offline. AccessChanged replaces any others. `subscribe` returns a function that unsubscribes.
@@ -131,21 +112,28 @@ export class KithClient {
   readonly watchThreads: (chatId: number) => ThreadList;
   /** watchUser subscribes to a user's profile and presence. A shared chat may make more fields visible. */
   readonly watchUser: (userId: string, chatId?: number) => WatchedUser;
+  /** The synced state behind `chats` and `timeline`, for apps that need more than those offer. */
+  readonly state: LiveState;
   /** The low-level API, for plugins. It can change between versions. */
   readonly core: Core;
 
   readonly #storage: UserStorage;
-  readonly #cache: ReturnType<typeof createCache>;
+  readonly #cache: Cache;
+  readonly #tabs = createTabs();
+  readonly #blobs: QueuedBlobs;
   readonly #files: Files;
   readonly #threads: Threads;
   readonly #push: ReturnType<typeof createPush>;
   readonly #lifecycle: ReturnType<typeof createLifecycle>;
   readonly #plugins: PluginHandle[] = [];
   readonly #ended = signal<'signed_out' | 'closed' | undefined>(undefined);
+  readonly #sessionError = signal<KithError | undefined>(undefined);
   readonly #pins = new Set<string>();
   readonly #typingIn = new Set<number>();
   /** By chat, settles when the last file has been copied into the outbox. Later messages wait for it, to keep their order. */
   readonly #copying = new Map<number, Promise<unknown>>();
+  #startOptions: StartOptions;
+  #opening?: Promise<void>;
   #auth?: Auth;
   #owner?: Owner;
   #token?: string;
@@ -160,25 +148,36 @@ export class KithClient {
    * the storage's last user. It rejects with `storage` if the storage cannot be read at all.
    */
   static async open(options: ClientOptions): Promise<KithClient> {
+    const kith = KithClient.create(options);
+    await kith.start();
+    return kith;
+  }
+
+  /** create returns a client that waits for `start`, so that an app can use its signals before a user has signed in. */
+  static create(options: ClientOptions): KithClient {
     if (!/^https?:\/\//.test(options.url)) throw new KithError('invalid', 'url must start with http:// or https://');
     if (!options.token && !options.getToken && !options.auth)
       throw new KithError('invalid', 'token, getToken or auth is required');
-    const kith = new KithClient(options);
-    try {
-      await kith.#open();
-    } catch (error) {
-      await kith.close();
+    return new KithClient(options);
+  }
+
+  /** start does the work of `open` for a client from `create`. Later calls return the first call's result. */
+  start(options?: StartOptions): Promise<void> {
+    if (!this.#opening) this.#startOptions = { ...this.options, ...options };
+    return (this.#opening ??= this.#open().catch(async (error) => {
+      await this.close();
       throw error;
-    }
-    return kith;
+    }));
   }
 
   private constructor(options: ClientOptions) {
     this.options = options;
+    this.#startOptions = options;
     this.#auth = options.auth;
     this.url = options.url.replace(/\/+$/, '');
-    this.#storage = new UserStorage(options.storage ?? memoryStorage(), this.#report);
-    this.#cache = createCache(this.#storage, this.#report, !options.storage?.sharedName);
+    const storage = options.userStorage ?? options.storage ?? memoryStorage();
+    this.#storage = new UserStorage(storage, this.#report, options.isStorageOptional);
+    this.#cache = createCache(this.#storage, this.#report);
     const core = (this.core = this.#createCore());
     const { closeCode, connected } = core.connection;
     const sent = trackSentMessages(core);
@@ -208,15 +207,36 @@ export class KithClient {
     this.chats = observableList(() => listChats(core, sent), core.onError);
     this.unreadCount = observable(() => countUnread(this.chats.value), core.onError);
     this.hasUnavailableChats = observable(() => core.sync.hasUnavailableChats.value, core.onError);
-    this.outbox = createOutbox(core, stopped, Boolean(options.storage?.sharedName), flush, options.maxOutbox);
+    this.sessionError = observable(() => this.#sessionError.value, core.onError);
+    this.#blobs = createQueuedBlobs(core);
+    this.outbox = createOutbox(core, {
+      stopped,
+      sent,
+      blobs: this.#blobs,
+      tabs: this.#tabs,
+      rules: () => this.#startOptions.outboxRules ?? {},
+      isShared: () => Boolean(this.#storage.base?.sharedName),
+      onWork: flush,
+      isStorageOptional: options.isStorageOptional,
+      maxItems: options.maxOutbox,
+    });
     this.events = { subscribe: core.sync.onEvent };
-    this.timeline = createTimelines(core, sent, this.#threads, { onOpenDirect: deliveries.add, onRead: flush });
+    this.state = createLiveState(core, this.#threads, this.#tabs, flush);
+    this.timeline = createTimelines(core, sent, this.state, deliveries.add);
     this.watchThreads = shared((chat: number) => openThreadList(core, this.#threads, chat));
     this.watchUser = shared((id: string, chat?: number) => watchUser(core, id, chat));
     const ended = new AbortController();
     this.#ended.subscribe((status) => status && ended.abort());
-    this.#files = new Files(this, ended.signal);
-    this.uploadProgress = this.#files.progress;
+    this.#files = new Files(this, {
+      blobs: this.#blobs,
+      tabs: this.#tabs,
+      closed: ended.signal,
+      loadRules: () => this.#startOptions.loadFileRules?.(),
+    });
+    this.uploads = this.#files.progress;
+    this.uploadProgress = computed(
+      () => new Map([...this.uploads.value].flatMap(([id, { bytes }]) => (bytes === undefined ? [] : [[id, bytes]]))),
+    );
     this.#push = createPush(core, ended.signal);
     closeCode.subscribe((code) => {
       if (!code) return;
@@ -248,6 +268,19 @@ export class KithClient {
   /** The user's part of the storage, for plugins. `signOut` erases it. */
   get storage(): Storage {
     return this.#storage;
+  }
+
+  /**
+   * autosave stores the result of `read` under a key of `storage` whenever its signals change. Writes are batched with
+   * the cache's, and only one tab makes them. Use it for data that the app can fetch again.
+   */
+  autosave(key: string, read: () => unknown): void {
+    this.#cache.autosaveRow(key, read);
+  }
+
+  /** clearCache deletes the stored chats and autosaved values, and stores no more of them. The outbox stays. */
+  clearCache(): Promise<void> {
+    return this.#cache.clear();
   }
 
   /** user returns a user's cached card, and fetches it if necessary. Use `watchUser` for live presence. */
@@ -344,6 +377,28 @@ export class KithClient {
     return queued;
   }
 
+  /**
+   * submitWithFiles is like `outbox.submit`, for any command with files, such as an album or a profile photo. `build`
+   * returns the request, and calls `add` for each file. The files survive a restart only in `indexedDbStorage`.
+   */
+  submitWithFiles<M extends Method>(
+    method: M,
+    build: (add: AddFile) => Omit<Request<M>, 'request_id'>,
+    options?: Omit<EnqueueOptions, 'id' | 'parts'>,
+  ): Promise<Reply<M>> {
+    return this.#files.submit(method, build, options);
+  }
+
+  /** queuedFiles returns the files of an item from `submitWithFiles`, in the order of its `parts`. */
+  queuedFiles(id: string): Promise<Blob[] | undefined> {
+    return this.#blobs.get(id);
+  }
+
+  /** transfer sends a file to an upload that another method has begun. It resumes, but does not retry after an error. */
+  transfer(ref: string, file: Blob, options: TransferOptions = {}): Promise<void> {
+    return this.#files.transfer(ref, file, options);
+  }
+
   /** upload uploads a file without copying it, and returns its ref. It resumes after network errors. */
   upload(file: Blob | Uint8Array, options: UploadOptions = {}): Promise<string> {
     return this.#files.upload(file, options);
@@ -367,7 +422,15 @@ export class KithClient {
    */
   setForeground(foreground: boolean): void {
     this.#lifecycle.setForeground(foreground);
-    this.#push.foreground.value = foreground;
+    this.#push.setForeground(foreground);
+  }
+
+  /**
+   * setFocused reports whether the user is looking at the app. Once it has been called, it decides about pushes in place
+   * of setForeground. Call it again after registering a push token with `call`.
+   */
+  setFocused(focused: boolean): void {
+    this.#push.setFocused(focused);
   }
 
   /**
@@ -389,15 +452,22 @@ export class KithClient {
   }
 
   /** call invokes any API method once. Use `outbox.enqueue` for a command that must survive being offline. */
-  async call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
-    const send = () =>
-      (this.core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined) ?? this.callServer(method, request);
+  async call<M extends Method>(method: M, request: Request<M>, { passive }: CallOptions = {}): Promise<Reply<M>> {
+    if (passive) return this.core.connection.call(method, request);
+    const send = () => this.#route(method, request) ?? this.callServer(method, request);
     return method in httpMethods ? send() : this.#lifecycle.whileConnected(send);
+  }
+
+  /** callHttp is like call, but always uses HTTP. It also works before `start`, and while there is no socket. */
+  async callHttp<M extends Method>(method: M, request: Request<M>, options?: HttpCallOptions): Promise<Reply<M>> {
+    return (this.userId ? this.#route(method, request) : undefined) ?? this.#post(method, request, options);
   }
 
   /** callServer is like call, but bypasses plugins. Never pass it the content of an encrypted chat. */
   async callServer<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
     if (this.#closing) throw new KithError('offline', 'the client is closed');
+    // A restricted user cannot connect, but can meet the requirements over HTTP.
+    if (this.#ended.peek() && !this.#stopping) return this.#post(method, withEpoch(method, request, this.epoch));
     return this.core.connection.callServer(method, request);
   }
 
@@ -409,11 +479,12 @@ export class KithClient {
 
   /**
    * signOut erases the user's local data, including unsent messages, and signs the device out if the server is
-   * reachable. Call `close` afterward to release the storage.
+   * reachable. Set `isRevoked` if the server has already ended the session, as after the account's deletion. Call `close`
+   * afterward to release the storage.
    */
-  async signOut(): Promise<void> {
+  async signOut({ isRevoked = false } = {}): Promise<void> {
     if (this.#closing) throw new KithError('offline', 'the client is closed');
-    const erased = this.#erase({ tellServer: true });
+    const erased = this.#erase({ tellServer: true, isRevoked });
     this.#ended.value = 'signed_out';
     await erased;
   }
@@ -423,7 +494,7 @@ export class KithClient {
     this.#ended.value = 'closed';
     return (this.#closing ??= this.#stop()
       .finally(() => this.#erasing)
-      .finally(() => this.options.storage?.close?.()));
+      .finally(() => this.#storage.base?.close?.()));
   }
 
   async #contentOf(chatId: number, seq: number): Promise<Content> {
@@ -435,27 +506,28 @@ export class KithClient {
   }
 
   #createCore(): Core {
-    const { backoff, device, websocket = platform.websocket, now = () => Date.now() } = this.options;
+    const { backoff, errorMessage, websocket = platform.websocket, now = () => Date.now() } = this.options;
     return createCore({
       url: this.url,
       websocket,
       backoff,
       now,
-      serverNow: now,
-      strictOrder: true,
-      callHttp: (method, request) => this.#callHttp(method, request as never),
+      serverNow: this.options.serverNow ?? now,
+      strictOrder: !this.options.allowGaps,
+      callHttp: (method, request) =>
+        method in httpMethods && !this.#stopping ? this.#post(method, request as never) : undefined,
       storage: this.#storage,
       autosave: this.#cache.autosave,
-      toError: fromProblem,
+      toError: errorMessage ? (problem) => this.#describe(fromProblem(problem), problem) : fromProblem,
       onError: this.#report,
-      device: () => ({ sdk: 'kith-typescript', ...device }),
+      device: () => ({ sdk: 'kith-typescript', ...this.options.device }),
       getToken: () =>
         this.getToken(Boolean(this.#token)).catch((error: KithError) => {
           if (error.code !== 'unauthorized') throw error;
           this.#endSession(error);
           return '';
         }),
-      pins: {
+      pins: this.options.encryptedChats ?? {
         has: (key) => this.#pins.has(key),
         add: (keys) => {
           for (const key of keys) this.#pins.add(key);
@@ -469,11 +541,24 @@ export class KithClient {
     });
   }
 
-  #callHttp<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> | undefined {
-    // A restricted user cannot connect, but can meet the requirements over HTTP.
-    if (this.#stopping || (!(method in httpMethods) && !this.#ended.peek())) return undefined;
-    const send = (token?: string) => post(this.url, method, request, { token, fetch: this.options.fetch });
-    return httpMethods[method] === false ? send() : withToken(this, send);
+  #route<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> | undefined {
+    return this.core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined;
+  }
+
+  async #post<M extends Method>(method: M, request: Request<M>, options: HttpCallOptions = {}): Promise<Reply<M>> {
+    const { timeout, auth = this } = options;
+    const send = (token?: string) => post(this.url, method, request, { token, timeout, fetch: this.options.fetch });
+    try {
+      return await (httpMethods[method] === false ? send() : withToken(auth, send));
+    } catch (error) {
+      throw error instanceof KithError ? await this.#describe(error, { ...error, detail: error.message }) : error;
+    }
+  }
+
+  /** describe gives an error the app's message for it. */
+  async #describe(error: KithError, problem: Problem): Promise<KithError> {
+    error.message = (await this.options.errorMessage?.(problem)) ?? error.message;
+    return error;
   }
 
   async #open() {
@@ -504,28 +589,37 @@ export class KithClient {
   async #start(owner: Owner) {
     const { store, sync, outbox } = this.core;
     this.#owner = owner;
-    await this.#storage.select(owner);
-    for (const key of (await this.#storage.read(pinPrefix)).keys()) this.#pins.add(key.slice(pinPrefix.length));
-    const items = await loadOutbox(this.core);
-    await deleteOrphans(this.core);
-    const cache = await this.#cache.load(() => this.#storage.hasLostData);
-    if (this.#ended.peek()) return;
+    const selected = this.#storage.select(owner);
     store.me.value = owner.user;
+    await selected;
+    const sharedName = this.#storage.base?.sharedName;
+    const [pins, items, cache] = await Promise.all([
+      this.#storage.read(pinPrefix),
+      loadOutbox(this.core),
+      deleteOrphans(this.core).then(() => this.#cache.load(!sharedName)),
+    ]);
+    for (const key of pins.keys()) this.#pins.add(key.slice(pinPrefix.length));
+    if (this.#ended.peek()) return;
     sync.load(cache);
-    const sharedName = this.options.storage?.sharedName;
-    const onSignOut = (keepOutbox: boolean) => {
-      this.#erase({ keepOutbox, tellServer: !keepOutbox }).catch(this.#report);
-      if (!this.#closing) this.#ended.value = 'signed_out';
-    };
-    if (sharedName) this.#plugins.push(joinTabs(this, sharedName, this.#cache, onSignOut));
+    if (sharedName) this.#plugins.push(this.#tabs.join(this, sharedName, this.#cache, this.#followSignOut));
     await this.#attachPlugins();
     if (this.#ended.peek()) return;
     outbox.add(items);
     sync.connect(this.#token ?? '');
   }
 
+  /** followSignOut applies another tab's sign-out. That tab has told the server only about its own device. */
+  readonly #followSignOut = ({ keepOutbox, device }: SignOut) => {
+    this.#erase({ keepOutbox, tellServer: !keepOutbox && device !== this.deviceId }).catch(this.#report);
+    if (this.#closing) return;
+    this.#sessionError.value = new KithError('unauthorized', 'the user has signed out in another tab', {
+      reason: 'device_signed_out',
+    });
+    this.#ended.value = 'signed_out';
+  };
+
   async #attachPlugins() {
-    for (const plugin of this.options.plugins ?? []) this.#plugins.push((await plugin(this)) ?? {});
+    for (const plugin of this.#startOptions.plugins ?? []) this.#plugins.push((await plugin(this)) ?? {});
   }
 
   /** selectLastOwner lets signOut erase the data of a session that had already ended when the client opened. */
@@ -541,14 +635,17 @@ export class KithClient {
     const auth = this.#auth;
     const { getToken } = this.options;
     let token = refresh ? undefined : this.options.token;
+    if (refresh && auth?.canRefresh?.() === false) throw new KithError('unauthorized', 'the token has expired');
     try {
       token ||= await withTimeout(tokenTimeout, auth ? auth.getToken(refresh) : getToken?.());
     } catch (cause) {
       if (!(cause instanceof KithError)) throw new KithError('offline', 'getToken failed', { cause });
       if (revokedReasons.includes(cause.reason ?? '') && !this.#erasing) {
         // A restored server also returns device_signed_out.
-        this.#erase({ keepOutbox: cause.reason === 'device_signed_out' }).catch(this.#report);
+        const keepOutbox = cause.reason === 'device_signed_out' && !this.options.eraseOutboxWhenRevoked;
+        this.#erase({ keepOutbox }).catch(this.#report);
         this.#endSession(cause);
+        this.#sessionError.value = cause; // The session may have ended before, for a lesser reason.
       }
       throw cause;
     }
@@ -577,13 +674,14 @@ export class KithClient {
   /** endSession disconnects for good. It keeps the stored outbox, which is sent when the same user signs in again. */
   #endSession(error: KithError) {
     if (this.#ended.peek()) return;
+    this.#sessionError.value = error;
     this.#ended.value = 'signed_out';
     this.core.connection.disconnect();
     this.#report(error);
   }
 
   /** erase stops the client and deletes the user's data. Call it before changing the status, so that `close` waits for it. */
-  async #erase({ keepOutbox = false, tellServer = false } = {}) {
+  async #erase({ keepOutbox = false, tellServer = false, isRevoked = false } = {}) {
     if (this.#closing) return;
     this.#starting ??= this.#selectLastOwner().catch(this.#report);
     const erased = Promise.all([this.#stop(), this.#erasing]).then(async () => {
@@ -591,28 +689,32 @@ export class KithClient {
       this.#clearMemory();
       const steps = [
         this.#storage.erase(keepOutbox),
-        this.#takeSession(),
+        this.#takeSession(tellServer),
         ...this.#plugins.map(async (plugin) => plugin.erase?.({ keepOutbox })),
       ];
       await Promise.allSettled(steps);
-      if (tellServer) await this.#signOutDevice().catch(() => {}); // Signing out must work offline.
+      const isConfirmed = isRevoked || (tellServer && (await this.#signOutDevice()));
       this.#token = undefined;
-      await this.#auth?.signOut?.();
+      await this.#auth?.signOut?.({ isRevoked: isConfirmed });
       await Promise.all(steps); // Reports a failed step.
     });
     this.#erasing = erased.catch(() => {}); // The caller reports it.
     await erased;
   }
 
-  async #takeSession() {
-    if (this.#auth?.takeSession) this.#auth = await this.#auth.takeSession();
+  async #takeSession(tellServer: boolean) {
+    if (this.#auth?.takeSession) this.#auth = await this.#auth.takeSession(tellServer);
   }
 
-  #signOutDevice() {
+  /** signOutDevice reports whether the server has the device as signed out. It never rejects, so it works offline. */
+  #signOutDevice(): Promise<boolean> {
     const options = { timeout: signOutTimeout, fetch: this.options.fetch };
     const signOut = (token: string) =>
-      post(this.url, 'Devices.SignOut', { device_id: this.deviceId }, { ...options, token });
-    return withTimeout(signOutTimeout, withToken(this, signOut));
+      post(this.url, 'Devices.SignOut', { device_id: parseToken(token)?.device }, { ...options, token });
+    return withTimeout(signOutTimeout, withToken(this.#auth ?? this, signOut)).then(
+      () => true,
+      (error: KithError) => error.code === 'unauthorized',
+    );
   }
 
   #stop(): Promise<void> {

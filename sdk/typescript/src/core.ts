@@ -1,5 +1,5 @@
-// The low-level API: connection, state, sync and outbox, without a storage layout or sign-in. Most apps should use
-// KithClient, which builds on it. Kith's web client uses it directly, because its tabs share one database.
+// The low-level API: connection, state, sync and outbox, without a storage layout or sign-in. Apps use
+// KithClient, which builds on it.
 
 import { signal } from '@preact/signals-core';
 import { createConnection } from './connection.ts';

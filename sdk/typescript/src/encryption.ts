@@ -1,7 +1,7 @@
 // End-to-end encryption as a plugin for KithClient. See ENCRYPTION.md.
 
 import type { ReadonlySignal } from '@preact/signals-core';
-import type { KithClient, Plugin, PluginHandle } from './client.ts';
+import type { KithClient } from './client.ts';
 import { fileEncryption } from './encryption/attachments.ts';
 import { Backups, type BackupOptions, type BackupStatus, type Restored } from './encryption/backup.ts';
 import { connectEngine } from './encryption/client.ts';
@@ -22,6 +22,7 @@ import { keySavedItem, openVault } from './encryption/vault.ts';
 import { KithError } from './errors.ts';
 import { noResponse } from './http.ts';
 import type { Call } from './methods.ts';
+import type { Plugin, PluginHandle } from './options.ts';
 import { randomId } from './token.ts';
 
 export type {

@@ -3,17 +3,21 @@
 import { signal } from '@preact/signals-core';
 import type { KithClient } from './client.ts';
 import { fileUrl, requestFile } from './download.ts';
-import { checkEncrypted, encryptionRequired } from './encrypted-chats.ts';
+import { checkEncrypted, encryptionRequired, metadataNotRemovable } from './encrypted-chats.ts';
 import { isEncryptedFile } from './encrypted-refs.ts';
 import { KithError } from './errors.ts';
 import { noResponse } from './http.ts';
-import { laneOf, type OutboxItem, type PendingFile } from './outbox-item.ts';
-import { deleteFile, openFile, storeFile } from './queued-files.ts';
+import type { Method, Reply, Request } from './methods.ts';
+import type { EnqueueOptions, OutboxItem, PendingFile } from './outbox-item.ts';
+import { platform } from './platform.ts';
+import type { QueuedBlobs } from './queued-blobs.ts';
+import { deleteFile, storeFile } from './queued-files.ts';
 import { withRetries } from './retry.ts';
+import type { Tabs } from './tabs.ts';
 import { randomId } from './token.ts';
-import { transfer, type FileSource, type TransferOptions } from './tus.ts';
+import type { FileSource, TransferOptions } from './tus.ts';
 import type { Content, FilePlace, Media, SendRequest } from './types.ts';
-import { beginPart, createUploader, finishPart, restartOnReconnect } from './uploader.ts';
+import type { FileRules } from './uploads.ts';
 
 /** The limit on the total size of the files in the outbox, which are copied to the storage. */
 const maxQueuedBytes = 256 << 20;
@@ -58,31 +62,77 @@ function describe(file: Blob | Uint8Array, options: FileOptions) {
 
 const sizeOf = (item: OutboxItem) => item.parts?.[0]?.bytes ?? 0;
 
+/** AddFile registers a file for upload, and returns the `media` to use for it in the request. */
+export type AddFile = (file: Blob, name: string, mode?: PendingFile['mode']) => { ref: string; bytes: number };
+
+/** UploadProgress is the state of an outbox item's upload. */
+export interface UploadProgress {
+  /** The bytes sent so far. */
+  bytes?: number;
+  /** Set while the upload waits for a connection or a retry. */
+  waits?: boolean;
+}
+
+interface FilesOptions {
+  blobs: QueuedBlobs;
+  tabs: Tabs;
+  closed: AbortSignal;
+  loadRules(): Promise<FileRules> | undefined;
+}
+
+/** How long to wait after the code for uploads has failed to load, in ms. */
+const loadRetryDelay = 5000;
+
+const loadUploads = async () =>
+  platform.uploads ?? import('./uploads.ts').catch((cause) => Promise.reject(noResponse(cause)));
+
 export class Files {
-  readonly progress = signal<ReadonlyMap<string, number>>(new Map());
+  /** The running uploads of all tabs, by outbox item. */
+  readonly progress = signal<ReadonlyMap<string, UploadProgress>>(new Map());
   readonly #kith: KithClient;
-  readonly #closed: AbortSignal;
+  readonly #options: FilesOptions;
+  #uploader?: Promise<() => void>;
   /** The size of the files that are being copied, and have no outbox item yet. */
   #storingBytes = 0;
 
-  constructor(kith: KithClient, closed: AbortSignal) {
+  constructor(kith: KithClient, options: FilesOptions) {
     this.#kith = kith;
-    this.#closed = closed;
+    this.#options = options;
     const { core } = kith;
-    core.hooks.upload = createUploader(
-      core,
-      {
-        reload: (id) => this.#reload(id),
-        step: (item, index, options) => this.#stepUntilPaused(item, index, options),
-        onProgress: (id, update) => update?.waits || this.#setProgress(id, update?.bytes),
-      },
-      closed,
-    );
+    core.hooks.upload = () => void this.#startUploads();
+    options.tabs.on('progress', ({ id, progress }) => this.#setProgress(id, progress));
     let previous: OutboxItem[] = [];
     core.outbox.items.subscribe((items) => {
-      for (const item of previous) if (!core.outbox.get(item.id)) void deleteFile(core, item.id, sizeOf(item));
-      previous = items.filter(sizeOf);
+      for (const item of previous) {
+        if (core.outbox.get(item.id)) continue;
+        if (!options.blobs.release(item.id)) void deleteFile(core, item.id, sizeOf(item));
+      }
+      previous = items.filter((item) => item.parts);
     });
+  }
+
+  submit<M extends Method>(
+    method: M,
+    build: (add: AddFile) => Omit<Request<M>, 'request_id'>,
+    options?: Omit<EnqueueOptions, 'id' | 'parts'>,
+  ): Promise<Reply<M>> {
+    const id = randomId();
+    const parts: PendingFile[] = [];
+    const files: Blob[] = [];
+    const request = build((file, name, mode) => {
+      const ref = `new-${randomId()}`;
+      const mime = mode === 'document' || mode === 'original' ? '' : file.type.split(';')[0]!;
+      parts.push({ as: ref, name, mime, bytes: file.size, mode });
+      files.push(file);
+      return { ref, bytes: file.size };
+    });
+    const { core, outbox } = this.#kith;
+    if (method === 'Messages.Send' && core.encrypted.has((request as SendRequest).conversation_id))
+      for (const part of parts) part.encrypt = true;
+    void this.#options.blobs.put(id, files); // Before the item, which another tab may start to upload.
+    const reply = outbox.submit(method, request, { ...options, id, parts });
+    if (!core.outbox.get(id)) void this.#options.blobs.put(id, undefined); // The outbox is full.
+    return reply;
   }
 
   async send(chat: number, file: Blob | Uint8Array, options: SendFileOptions): Promise<string> {
@@ -102,9 +152,7 @@ export class Files {
     const media = { ref: part.as, mime, bytes: secret?.bytes ?? bytes };
     const content = options.content?.(media) ?? { file: { media, name } };
     if (secret && !isClean && (content.image || content.video || content.voice || content.album))
-      throw new KithError('invalid', 'the file may contain a location, so it can be sent only as a document', {
-        reason: 'metadata_not_removable',
-      });
+      throw metadataNotRemovable();
     const request = { conversation_id: chat, content, ...(options.reply && { reply: options.reply }) };
     this.#storingBytes += bytes;
     try {
@@ -122,11 +170,9 @@ export class Files {
     const { source, ...info } = describe(file, options);
     const { requestId = randomId(), original, onProgress } = options;
     let ref: string | undefined;
-    return withRetries(this.#kith.core, [this.#closed, options.signal], async (signal) => {
+    return withRetries(this.#kith.core, [this.#options.closed, options.signal], async (signal) => {
       ref ??= (await this.#kith.call('Files.Begin', { ...info, original, request_id: requestId })).ref!;
-      await restartOnReconnect(this.#kith.core, { signal, onProgress }, (attempt) =>
-        this.#transfer(ref!, source, attempt),
-      );
+      await this.transfer(ref, source, { signal, onProgress });
       return ref;
     });
   }
@@ -139,42 +185,29 @@ export class Files {
     return response.blob().catch((cause) => Promise.reject(noResponse(cause)));
   }
 
-  async #reload(id: string) {
-    const { storage, outbox } = this.#kith.core;
-    const [stored] = (await storage.read(`outbox:${id}`)).values();
-    await (stored ? outbox.replace(stored as OutboxItem) : outbox.remove(id));
+  async transfer(ref: string, source: FileSource, options: TransferOptions): Promise<void> {
+    await (await loadUploads()).transfer(this.#kith, ref, source, options);
   }
 
-  /** stepUntilPaused interrupts an upload when the client disconnects in the background. It resumes later. */
-  async #stepUntilPaused(item: OutboxItem, index: number, options: Required<TransferOptions>) {
-    const interrupted = new AbortController();
-    const interrupt = () => interrupted.abort();
-    options.signal.addEventListener('abort', interrupt);
-    const unsubscribe = this.#kith.core.connection.paused.subscribe((paused) => paused && interrupt());
-    try {
-      await this.#step(item, index, { ...options, signal: interrupted.signal });
-    } catch (error) {
-      throw interrupted.signal.aborted ? noResponse(error) : error;
-    } finally {
-      unsubscribe();
-      options.signal.removeEventListener('abort', interrupt);
-    }
+  /** startUploads starts the pending uploads of the outbox. While offline, it leaves that to the next connection. */
+  async #startUploads() {
+    const { connection, outbox, timers } = this.#kith.core;
+    if (!connection.connected.peek()) return;
+    this.#uploader ??= this.#createUploader().catch(() => () => {
+      if (this.#uploader) timers.after(loadRetryDelay, outbox.resume);
+      this.#uploader = undefined;
+    });
+    (await this.#uploader)();
   }
 
-  async #step(item: OutboxItem, index: number, options: TransferOptions) {
-    const { core } = this.#kith;
-    const { ref, bytes, secret } = item.parts![index]!;
-    // The chat may have become encrypted while the client was offline, so sync first.
-    if (this.#kith.status.peek() !== 'online') throw noResponse();
-    if (secret) return this.#encryption().step(item, index, openFile(core, item.id, bytes), options);
-    if (await checkEncrypted(core, laneOf(item)!)) throw encryptionRequired();
-    if (!ref) return beginPart(core, item, index);
-    await this.#transfer(ref, openFile(core, item.id, bytes), options);
-    finishPart(core, item, index);
-  }
-
-  #transfer(ref: string, source: FileSource, options: TransferOptions) {
-    return transfer(`${this.#kith.url}/v1/uploads/${ref}`, this.#kith, source, options);
+  async #createUploader() {
+    const { blobs, tabs, closed, loadRules } = this.#options;
+    const [uploads, rules = {}] = await Promise.all([loadUploads(), loadRules()]);
+    const onProgress = (id: string, progress: UploadProgress | undefined) => {
+      this.#setProgress(id, progress);
+      tabs.post('progress', { id, progress });
+    };
+    return uploads.createOutboxUploader({ kith: this.#kith, blobs, rules }, onProgress, closed);
   }
 
   /** prepare describes the bytes to store and upload. For an encrypted chat, they are ciphertext. */
@@ -196,10 +229,10 @@ export class Files {
     return fileEncryption;
   }
 
-  #setProgress(id: string, bytes?: number) {
+  #setProgress(id: string, progress: UploadProgress | undefined) {
     const next = new Map(this.progress.peek());
-    if (bytes === undefined) next.delete(id);
-    else next.set(id, bytes);
+    if (progress) next.set(id, { ...progress, bytes: progress.bytes ?? next.get(id)?.bytes });
+    else next.delete(id);
     this.progress.value = next;
   }
 }

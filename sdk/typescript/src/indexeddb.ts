@@ -37,6 +37,7 @@ export function indexedDbStorage(name = 'kith'): IndexedDbStorage {
     },
     close,
     async destroy() {
+      if (!(await available)) return; // The browser blocks storage.
       await close();
       await result(indexedDB.deleteDatabase(name));
     },

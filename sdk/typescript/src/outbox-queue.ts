@@ -44,7 +44,7 @@ export interface OutboxPolicy {
   /** Reports whether items must wait for a sync, because their seqs come from a cache whose epoch is unknown. */
   awaitsEpoch?(): boolean;
   /** Runs before an item is first sent. It can return fields to store, such as an earlier `sentAt`. */
-  beforeSend?(item: OutboxItem): Promise<Partial<OutboxItem>> | undefined;
+  beforeSend?(item: OutboxItem): Partial<OutboxItem> | Promise<Partial<OutboxItem>> | undefined;
   /** Reports whether to retry an item even though the server may have forgotten its request ID. */
   retryExpired?(item: OutboxItem): boolean | undefined;
   /** Called with the reply, just before the item leaves the outbox. */
@@ -203,8 +203,13 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
       if (!item) break;
       try {
         if (!item.sentAt) {
-          const fields: Promise<Partial<OutboxItem>> | undefined = policy.beforeSend?.(item);
-          item = { ...item, held: false, sentAt: ctx.serverNow(), ...(fields && (await fields)) };
+          const fields: Partial<OutboxItem> | Promise<Partial<OutboxItem>> | undefined = policy.beforeSend?.(item);
+          item = {
+            ...item,
+            held: false,
+            sentAt: ctx.serverNow(),
+            ...(fields && 'then' in fields ? await fields : fields),
+          };
           if (policy.storeBeforeSend && get(item.id)) {
             await storage.write([[`outbox:${item.id}`, item]]);
             update(item);

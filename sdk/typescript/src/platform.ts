@@ -1,2 +1,6 @@
 /** platform holds the defaults that a runtime lacks. The package's entry point for that runtime sets them. */
-export const platform: { websocket?: unknown; closeIdleConnections?(): void } = {};
+export const platform: {
+  websocket?: unknown;
+  closeIdleConnections?(): void;
+  uploads?: typeof import('./uploads.ts');
+} = {};

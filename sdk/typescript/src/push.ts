@@ -1,6 +1,6 @@
 // The push methods of KithClient. See docs/push.md.
 
-import { signal } from '@preact/signals-core';
+import { batch, signal } from '@preact/signals-core';
 import type { Core } from './core.ts';
 import { reportForeground } from './foreground.ts';
 import { withRetries } from './retry.ts';
@@ -12,6 +12,7 @@ export function createPush(core: Core, closed: AbortSignal) {
   const foreground = signal<boolean | undefined>(undefined);
   const registrations = signal(0);
   let latest: PushAddress;
+  let followsFocus = false;
 
   reportForeground(core, () => {
     void registrations.value; // The server ignores the state of users without a token.
@@ -25,5 +26,17 @@ export function createPush(core: Core, closed: AbortSignal) {
     registrations.value++;
   }
 
-  return { foreground, register };
+  function setForeground(isForeground: boolean) {
+    if (!followsFocus) foreground.value = isForeground;
+  }
+
+  function setFocused(isFocused: boolean) {
+    followsFocus = true;
+    batch(() => {
+      if (isFocused || foreground.peek()) foreground.value = isFocused; // A page that never had the focus reports nothing.
+      registrations.value = registrations.peek() + 1;
+    });
+  }
+
+  return { setForeground, setFocused, register };
 }

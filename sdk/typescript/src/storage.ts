@@ -14,6 +14,8 @@ export interface Storage {
   readonly sharedName?: string;
   /** purge removes any remaining copies of deleted data. The client calls it after a sign-out. */
   purge?(): Promise<void>;
+  /** destroy closes and deletes the storage. A sign-out calls it if the storage is one user's own. */
+  destroy?(): Promise<void>;
   /** close releases files and connections. The client calls it when it closes. */
   close?(): void | Promise<void>;
 }

@@ -1,16 +1,14 @@
 import { computed, effect, signal, untracked, type ReadonlySignal } from '@preact/signals-core';
 import type { Core } from './core.ts';
 import type { KithError } from './errors.ts';
-import { firstSeq, lastSeq, mergeLatest, messagesOf, prependPage, type Log } from './log.ts';
+import type { LiveState } from './live-state.ts';
+import { lastSeq, messagesOf } from './log.ts';
 import { mergeMessages, type Message } from './message.ts';
 import { observable, observableList } from './observable.ts';
 import type { SentMessages } from './outbox.ts';
-import { createReadMarkers } from './read-markers.ts';
+import { loadLatest } from './paging.ts';
 import { shared } from './shared.ts';
-import { pageSize } from './sync.ts';
-import type { Threads } from './threads.ts';
 import { retryDelay } from './timers.ts';
-import { trackTyping } from './typing.ts';
 
 /** Timeline is a live view of the latest messages of a chat or thread. */
 export interface Timeline {
@@ -31,23 +29,15 @@ export interface Timeline {
   close(): void;
 }
 
-interface TimelineListener {
-  /** Called when a direct chat's timeline opens. */
-  onOpenDirect(chat: number): void;
-  /** Called when a read marker has advanced. */
-  onRead(): void;
-}
-
 /** createTimelines returns a function that opens a timeline. The timelines of one chat share their state. */
 export function createTimelines(
   core: Core,
   sent: SentMessages,
-  threads: Threads,
-  listener: TimelineListener,
+  live: LiveState,
+  onOpenDirect: (chat: number) => void,
 ): (chat: number) => Timeline {
   const { store, people, reactions } = core;
-  const typingIn = trackTyping(core);
-  const markRead = createReadMarkers(core);
+  const { threads, typingIn } = live;
   return shared((chat: number): Timeline => {
     const log = store.log(chat);
     const isThread = Boolean(threads.rootOf(chat));
@@ -59,13 +49,11 @@ export function createTimelines(
     const stopPeer = peer.subscribe((id) => {
       if (!id) return;
       people.person(id); // Refreshes the chat's title.
-      listener.onOpenDirect(chat);
+      onOpenDirect(chat);
     });
     const hasReplies = (seq: number) => Boolean(threads.of(chat).get(seq)?.replies);
     let loading: Promise<void> | undefined;
-    async function loadOlder() {
-      while (log.peek().before) if (await fetchPage(core, chat, firstSeq(log.peek()))) return;
-    }
+    const loadOlder = () => live.loadMore(chat, log, 'before');
     return {
       messages: observableList(() => mergeMessages(core, chat, sent, state.value, hasReplies), core.onError),
       hasOlder: observable(() => log.value.before, core.onError),
@@ -73,8 +61,7 @@ export function createTimelines(
       loadOlder: () => (loading ??= untracked(loadOlder).finally(() => (loading = undefined))),
       markRead(seq) {
         const latest = Math.max(lastSeq(log.peek()) ?? 0, store.dialogs.peek().get(chat)?.state?.last?.seq ?? 0);
-        const advanced = untracked(() => (isThread ? threads.markRead : markRead)(chat, seq ?? latest));
-        if (advanced) listener.onRead();
+        untracked(() => live.markRead(chat, seq ?? latest));
       },
       close() {
         stop();
@@ -85,25 +72,6 @@ export function createTimelines(
       },
     };
   });
-}
-
-/**
- * fetchPage adds the page before a seq, or else the latest page, to a chat's log. It returns false if the page no
- * longer fits the log. Changes made during the request are applied again, because the page may predate them.
- */
-async function fetchPage({ connection, store }: Core, chat: number, before?: number): Promise<boolean> {
-  const changes: (((log: Log) => Log) | undefined)[] = [];
-  const observe = (id: number, change?: (log: Log) => Log) => id === chat && changes.push(change);
-  store.logObservers.add(observe);
-  try {
-    const page = await connection.call('Messages.History', { conversation_id: chat, before, limit: pageSize });
-    const log = store.log(chat);
-    if (changes.includes(undefined) || (before && before !== firstSeq(log.value))) return false;
-    log.value = changes.reduce((next, change) => change!(next), (before ? prependPage : mergeLatest)(log.value, page));
-    return true;
-  } finally {
-    store.logObservers.delete(observe);
-  }
 }
 
 /** keepLoaded fetches a chat's latest messages whenever its log lacks them. It returns a function that stops. */
@@ -128,7 +96,7 @@ function keepLoaded(core: Core, chat: number): () => void {
   async function refresh() {
     [stale.value, fetching.value] = [false, true];
     try {
-      await fetchPage(core, chat);
+      await loadLatest(core, chat);
       failures = 0;
     } catch (error) {
       if ((error as KithError).retryable) await backOff().then(markStale);

@@ -5,15 +5,17 @@ export interface Auth {
    * A KithError with the code `unauthorized` signs the client out. Any other error is retried.
    */
   getToken(refresh: boolean): Promise<string>;
+  /** canRefresh reports whether a new token can be had. If not, the session ends when the token expires. */
+  canRefresh?(): boolean;
   /** cancelRefresh is called after a network change. It should fail a running refresh, which may hang. */
   cancelRefresh?(): void;
-  /** signOut deletes the stored credentials. */
-  signOut?(): Promise<void>;
+  /** signOut deletes the stored credentials. `isRevoked` is true if the server has confirmed this client's sign-out. */
+  signOut?(options?: { isRevoked?: boolean }): Promise<void>;
   /**
    * takeSession deletes the stored credentials, and returns an Auth that holds them only in memory. Without it, they
-   * stay stored while a sign-out waits for the server.
+   * stay stored while a sign-out waits for the server. `tellsServer` is false if the device is already signed out.
    */
-  takeSession?(): Promise<Auth>;
+  takeSession?(tellsServer?: boolean): Promise<Auth>;
 }
 
 /** Session is an access token and its claims. */

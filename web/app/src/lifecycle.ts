@@ -3,13 +3,9 @@
 import { App } from '@capacitor/app';
 import { Capacitor } from '@capacitor/core';
 import { Network } from '@capacitor/network';
-import { createLifecycle } from '@kith/sdk/lifecycle';
 import { computed, effect, signal, untracked } from '@preact/signals';
-import { core } from '../../src/api/core.ts';
+import { kith } from '../../src/api/client.ts';
 import { activeCall } from '../../src/messaging/calls/state.ts';
-import { outbox } from '../../src/store/outbox.ts';
-import { saveCache } from '../../src/store/persist.ts';
-import { dialogs } from '../../src/store/state.ts';
 import { sharedHere } from './location.ts';
 import { checkServer, type Server } from './server.ts';
 import { showUpdateRequired } from './start-screens.tsx';
@@ -24,14 +20,6 @@ export const foreground = signal(true);
 const needsConnection = computed(
   () => foreground.value || (activeCall.value?.phase ?? 'ended') !== 'ended' || sharedHere.value.length > 0,
 );
-
-const hasWork = () =>
-  outbox.value.some((item) => !item.error) || [...dialogs.value.values()].some((dialog) => dialog.pendingRead);
-
-const lifecycle = createLifecycle(core, { hasWork, saveCache });
-
-/** whileConnected runs a task that calls the server. In the background, it connects until the task has ended. */
-export const { whileConnected } = lifecycle;
 
 /** A system prompt leaves the app on screen. iOS sends `appStateChange` for one, and Android sends `pause`. */
 function followForeground() {
@@ -48,11 +36,11 @@ function followForeground() {
 
 export function startLifecycle() {
   followForeground();
-  needsConnection.subscribe((needed) => untracked(() => lifecycle.setForeground(needed)));
+  needsConnection.subscribe((needed) => untracked(() => kith.setForeground(needed)));
 
   let lastType: string | undefined;
   void Network.addListener('networkStatusChange', ({ connected, connectionType }) => {
-    if (connected && connectionType !== lastType) core.connection.reconnect(); // Android repeats the event.
+    if (connected && connectionType !== lastType) kith.reconnect(); // Android repeats the event.
     lastType = connected ? connectionType : undefined;
   });
 }
@@ -64,7 +52,8 @@ export function requireCompatibleServer(server: Server) {
     void checkServer(server).then((problem) => {
       if (problem !== 'appOutdated' && problem !== 'serverOutdated') return;
       stop();
-      core.connection.paused.subscribe((paused) => paused || core.connection.pause());
+      const { paused, pause } = kith.core.connection;
+      paused.subscribe((isPaused) => isPaused || pause());
       for (const dialog of document.querySelectorAll('dialog')) dialog.close();
       void showUpdateRequired(problem);
     });

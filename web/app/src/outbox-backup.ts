@@ -1,11 +1,11 @@
 // Keeps a copy of the unsent messages in secure storage, which the phone does not clear when it needs space.
 
 import { effect } from '@preact/signals';
-import { core } from '../../src/api/core.ts';
+import { kith } from '../../src/api/client.ts';
 import { nativeApp } from '../../src/api/platform.ts';
 import { isEncrypted } from '../../src/store/encrypted.ts';
 import { laneOf, outbox, type OutboxItem } from '../../src/store/outbox.ts';
-import { beforeErase, save, storageKey } from '../../src/store/persist.ts';
+import { beforeErase, storageKey } from '../../src/store/persist.ts';
 import { me } from '../../src/store/state.ts';
 
 /** Secure storage is not meant for large values. This limits the copy's JSON, in characters. */
@@ -23,13 +23,12 @@ function encode(items: readonly OutboxItem[]): string {
 /** backUpOutbox starts once a user has signed in. If `restore` is set, it first queues the items of the last copy. */
 export function backUpOutbox(restore: boolean) {
   const secrets = nativeApp!.secrets!;
-  const stopWaiting = core.connection.started.subscribe((started) => {
+  const stopWaiting = kith.core.connection.started.subscribe((started) => {
     if (!started || !me.peek()) return;
     queueMicrotask(stopWaiting);
     const key = `outbox ${storageKey()}`;
     const items: OutboxItem[] = restore ? JSON.parse(secrets.getItem(key) ?? '[]') : [];
-    for (const item of items) void save(`outbox:${item.id}`, item);
-    core.outbox.add(items);
+    for (const item of items) void kith.outbox.restore(item);
     const stop = effect(() => secrets.setItem(key, encode(outbox.value)));
     beforeErase.add(async () => {
       stop();

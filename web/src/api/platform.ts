@@ -1,10 +1,13 @@
 // What differs between a browser and the Kith app. The app in web/app fills in `nativeApp` before it loads the client.
 // In the build for browsers, `nativeApp` is the constant undefined, so the bundler removes its uses.
 
+import type { SecretStorage } from '@kith/sdk';
 import type { OwnLiveResponseItem, PushAddress, PushAddressProvider } from '@kith/sdk/types';
 import type { ReadonlySignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import type { PushPayload } from './push-payload.ts';
+
+export type { SecretStorage };
 
 /** The app's build sets this to true. */
 declare const IS_NATIVE_APP: boolean;
@@ -41,12 +44,6 @@ export interface NativeApp {
 }
 
 export type SlotName = 'signIn' | 'newChat' | 'contacts' | 'encounters';
-
-/** SecretStorage is read synchronously, and written in the background. */
-export interface SecretStorage extends Pick<Storage, 'getItem' | 'setItem' | 'removeItem'> {
-  /** Resolves once all changes are durable. Changes without an `await` between them are written atomically. */
-  flush(): Promise<void>;
-}
 
 /** A PushDevice receives and displays push notifications. */
 export interface PushDevice {

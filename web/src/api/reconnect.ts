@@ -1,10 +1,12 @@
-import { core } from './core.ts';
+import { kith } from './client.ts';
+import { nativeApp } from './platform.ts';
 
 /** reconnectOnChanges replaces a socket that a network change or a suspended page may have left dead. */
 export function reconnectOnChanges() {
-  const { probe, reconnect } = core.connection;
+  const reconnect = () => kith.reconnect();
+  kith.setFocused(false); // A visible page may lack the focus. messaging/push reports it.
   addEventListener('online', reconnect);
-  document.addEventListener('visibilitychange', () => document.hidden || probe());
+  if (!nativeApp) document.addEventListener('visibilitychange', () => kith.setForeground(!document.hidden));
 
   const network = (navigator as { connection?: EventTarget & { type?: string } }).connection;
   let type = network?.type;

@@ -1,4 +1,4 @@
-import { core } from './core.ts';
+import { kith } from './client.ts';
 
 /** throttled rate-limits a query that an event triggers. Queued calls with the same key are coalesced. */
-export const { throttled } = core.throttle;
+export const { throttled } = kith.state;

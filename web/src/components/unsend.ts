@@ -1,14 +1,12 @@
 // Discarding unsent messages at the user's request.
 
-import { core } from '../api/core.ts';
+import { kith } from '../api/client.ts';
 import { offerUndo } from '../ui/undo.tsx';
 import { discard, outbox, type OutboxItem } from '../store/outbox.ts';
-import { save } from '../store/persist.ts';
 
 /** requeue puts a discarded item back in its place in the outbox. */
-export function requeue(item: OutboxItem) {
-  void save(`outbox:${item.id}`, item);
-  core.outbox.add([item]);
+export function requeue(item: OutboxItem, files?: Blob[]) {
+  kith.outbox.restore(item, files).catch(() => {}); // It fails only after a sign-out.
 }
 
 /** discardWithUndo discards an outbox item and its files, and offers to bring it back. */

@@ -14,7 +14,7 @@ vi.mock('./outbox.ts', () => ({
 }));
 
 const { acquaintances, commonGroups, invite, loadAcquaintances } = await import('./acquaintances.ts');
-const { dialogs, me } = await import('./state.ts');
+const { dialogs, me } = (await import('../api/client.ts')).kith.core.store;
 
 me.value = 'ann';
 dialogs.value = new Map([

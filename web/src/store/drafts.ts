@@ -8,7 +8,7 @@ import { perConversation } from './per-conversation.ts';
 import { pending, enqueue } from './outbox.ts';
 import { load, save } from './persist.ts';
 import { updateDialog, dialog } from './state.ts';
-import { resetListeners } from './sync.ts';
+import { onReset } from './sync.ts';
 import { threads } from './threads.ts';
 
 /**
@@ -100,7 +100,7 @@ export function saveDraft(conversation: number) {
 }
 
 // After a restore, a quoted seq may belong to another message. The server checks the drafts that it has.
-resetListeners.add(() => {
+onReset(() => {
   for (const [conversation, draft] of begun.all())
     if (draft.value?.reply_seq) setDraft(conversation, { reply_seq: undefined });
   for (const draft of threadDrafts.value.values())

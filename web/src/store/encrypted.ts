@@ -1,10 +1,10 @@
 // What the store knows about encrypted chats. Their messages come from the SDK's engine, never from
 // the server's events, and they are not cached with the other state.
 
+import { beforeErase, storageKey } from '../api/database.ts';
 import { session } from '../api/session.ts';
-import { mustEncrypt, type PinStorage } from '@kith/sdk/core';
+import { mustEncrypt, type PinStorage } from '@kith/sdk';
 import { eraseStores } from '@kith/sdk/encryption/state';
-import { beforeErase, storageKey } from './persist.ts';
 
 /** erased aborts when the user's data is erased, which stops the engine. */
 export const erased = new AbortController();

@@ -1,6 +1,7 @@
 // Tracks how far the other members of a group have read. Groups do not broadcast read markers, so the client polls.
 
-import { core } from '../api/core.ts';
+import { call, connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import { perConversation } from './per-conversation.ts';
 
 /** The first and the longest interval between two requests, in ms. Most messages are read soon or much later. */
@@ -21,10 +22,10 @@ export function watchGroupReading(conversation_id: number, seq: number, live: bo
 
   function poll() {
     if (through.peek() >= seq) return;
-    if (!core.connection.connected.peek() || document.hidden) return schedule();
-    core.throttle.throttled(async () => {
+    if (!connected.peek() || document.hidden) return schedule();
+    throttled(async () => {
       if (stopped) return;
-      const reply = await core.connection.call('Receipts.ReadThrough', { conversation_id, seq }).catch(() => undefined);
+      const reply = await call('Receipts.ReadThrough', { conversation_id, seq }).catch(() => undefined);
       through.value = Math.max(through.peek(), reply?.seq ?? 0);
       interval = Math.min(interval * 1.25, intervals.longest);
       if (live && !reply?.unavailable) schedule();

@@ -1,13 +1,20 @@
 import { signal } from '@preact/signals';
+import type { Listener } from '@kith/sdk/connection';
 import { expect, it, vi } from 'vitest';
 
 const connected = signal(false);
 let lossy = true;
 const happened: string[] = [];
-vi.doMock('@kith/sdk/connection', () => ({
-  createConnection: () => ({
+let listener: Listener;
+const { createConnection } = await vi.importActual<typeof import('@kith/sdk/connection')>('@kith/sdk/connection');
+vi.doMock('@kith/sdk/connection', async (original) => ({
+  ...(await original()),
+  createConnection: (context: never) => ({
+    ...createConnection(context),
     connected,
-    async call(_: string, { request_id, question }: { request_id: string; question?: string }) {
+    connect: (_: string, given: Listener) => (listener = given),
+    async call(_: string, { request_id, question }: { request_id?: string; question?: string }) {
+      if (!request_id) return {};
       if (request_id.startsWith('lost') && lossy) {
         connected.value = false;
         throw { retryable: true };
@@ -16,27 +23,37 @@ vi.doMock('@kith/sdk/connection', () => ({
       happened.push(request_id);
       await new Promise((resolve) => setTimeout(resolve));
       happened.push(request_id.toUpperCase());
+      return {};
     },
   }),
 }));
-vi.doMock('../messaging/files/upload.ts', () => ({ uploadAll() {} }));
+vi.doMock('@kith/sdk/uploads', () => ({ createOutboxUploader: () => () => {} }));
 const withTypedMentions = vi.fn();
 vi.doMock('../messaging/messages/typed-mentions.ts', () => ({ withTypedMentions }));
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
 /** A read returns its snapshot only when this promise resolves. */
 let readDone: Promise<unknown> | undefined;
-vi.doMock('./persist.ts', () => ({
-  beforeErase: new Set(),
-  autosave() {},
-  save,
-  async load(key: string) {
-    const rows = new Map([...kept].filter(([k]) => k.startsWith(key) && kept.get(k)));
-    await readDone;
-    return rows;
-  },
+vi.doMock('../api/database.ts', async (original) => ({
+  ...(await original()),
+  openDatabase: () => ({
+    sharedName: 'outbox test',
+    async write(changes: [string, unknown][]) {
+      for (const change of changes) save(...change);
+    },
+    async read(key: string) {
+      const rows = new Map([...kept].filter(([k]) => k.startsWith(key) && kept.get(k)));
+      await readDone;
+      return rows;
+    },
+  }),
 }));
-const { discard, resend, restore, flush, outbox, enqueue, markFailed, replace } = await import('./outbox.ts');
+const { kith } = await import('../api/client.ts');
+const { saveSession } = await import('../api/session.ts');
+const { discard, resend, enqueue, outboxRules } = await import('./outbox.ts');
+const { items: outbox, resume: flush, markFailed, replace } = kith.core.outbox;
+saveSession(`header.${btoa('{"sub": "ann"}').replaceAll('=', '')}.signature`);
+await kith.start({ outboxRules });
 
 /**
  * afterACut queues actions offline and reconnects. It returns a lowercase letter for each call sent, and an uppercase
@@ -106,11 +123,12 @@ it('does not restore an item that was sent or discarded during a slow read', asy
   happened.length = 0;
   readDone = enqueue('Messages.Send', { conversation_id: 1 }, { id: 'sent' });
   void enqueue('Messages.Send', { conversation_id: 1 }, { id: 'discarded' });
-  const restored = restore();
+  listener.connected(); // Reads the items of other tabs.
   discard('discarded');
   connected.value = true;
   flush();
-  await restored;
+  await readDone;
+  await new Promise((resolve) => setTimeout(resolve));
   expect(outbox.value).toEqual([]);
   expect(happened).toEqual(['sent', 'SENT']);
 });
@@ -154,13 +172,14 @@ it('does not repeat what the server may have forgotten, unless it protects someb
     outbox.value = [...earlier, ...outbox.value];
   }
   for (const id of ['never left', 'sent by another tab']) void enqueue('Messages.Send', { conversation_id: 9 }, { id });
+  await vi.advanceTimersByTimeAsync(0);
   kept.delete('outbox:sent by another tab');
   await vi.advanceTimersByTimeAsync(48 * 3_600_000);
   [lossy, connected.value] = [false, true];
   flush();
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(1000);
   resend('lost Messages.Send');
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(1000);
   expect(happened.filter((id) => id !== id.toUpperCase())).toEqual([
     'lost Privacy.Block',
     'lost Consents.Withdraw',

@@ -1,12 +1,13 @@
 import { beforeEach, expect, it } from 'vitest';
-import { outbox, type OutboxItem } from './outbox.ts';
+import { kith } from '../api/client.ts';
+import type { OutboxItem } from './outbox.ts';
 import { pendingMessages } from './pending-messages.ts';
 
 const sending = (method: string, request: object) =>
   ({ id: method, method, request: { conversation_id: 7, ...request }, at: 1 }) as unknown as OutboxItem;
 
 beforeEach(() => {
-  outbox.value = [
+  kith.core.outbox.items.value = [
     sending('Messages.Send', { content: { text: { text: 'Hi' } }, reply: { seq: 3 } }),
     sending('Polls.Create', { question: 'Когда?', options: ['Mon', 'Tue'] }),
     sending('Reactions.React', { emoji: ['👍'] }),

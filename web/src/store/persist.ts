@@ -1,46 +1,19 @@
-// Persists client state in IndexedDB for offline use. If storage is unavailable, state lasts only until
-// the page closes.
+// The app's own rows in the user's database. Reads and writes wait until a user has signed in. If storage is
+// unavailable, the rows last only until the page closes.
 
-import { indexedDbStorage, type IndexedDbStorage } from '@kith/sdk/indexeddb';
-import { effect } from '@preact/signals';
+import { kith } from '../api/client.ts';
+import { beforeErase, deleteDatabase, storageKey } from '../api/database.ts';
 
-let onOpen: (storage: IndexedDbStorage) => void;
-let db = new Promise<IndexedDbStorage | undefined>((resolve) => {
-  onOpen = resolve;
-}); // Reads and writes wait until a user signs in.
-let name = '';
-const memory = new Map<string, unknown>(); // Fallback for rows that could not be persisted.
-
-/** storageKey returns the name of the current user's database. */
-export const storageKey = () => name;
-
-/** openDatabase opens or creates a user's local database. */
-export function openDatabase(tenant: string, user: string) {
-  name = `kith/${tenant}/${user}`;
-  memory.clear();
-  const storage = indexedDbStorage(name);
-  onOpen(storage);
-  db = Promise.resolve(storage);
-}
+export { beforeErase, storageKey };
 
 /** load returns all rows whose keys have the given prefix. */
-export async function load<T>(prefix: string): Promise<Map<string, T>> {
-  const rows = await (await db)?.read(prefix).catch(() => undefined);
-  return (rows ?? new Map([...memory].filter(([key]) => key.startsWith(prefix)))) as Map<string, T>;
-}
+export const load = <T>(prefix: string) => kith.storage.read(prefix) as Promise<Map<string, T>>;
 
-/** tryWrite reports whether it stored the rows. Storage can be blocked, full or evicted. */
-const tryWrite = async (rows: (readonly [string, unknown])[]) =>
-  (await db)?.write(rows).then(
-    () => true,
-    () => false,
-  );
+/** save writes a row, or deletes it if `value` is undefined. After a sign-out, it does nothing. */
+export const save = (key: string, value: unknown): Promise<void> => kith.storage.write([[key, value]]).catch(() => {});
 
-/** save writes a row, or deletes it if `value` is undefined. */
-export async function save(key: string, value: unknown): Promise<void> {
-  if ((await tryWrite([[key, value]])) || value === undefined) memory.delete(key);
-  else memory.set(key, value);
-}
+/** autosave persists the result of `read` whenever its signals change. Writes are batched once per second. */
+export const autosave = (key: string, read: () => unknown): void => kith.autosave(key, read);
 
 /**
  * savedPlaces stores the user's places for location/nearby/locate.ts. It uses localStorage, so that every tab can
@@ -50,7 +23,7 @@ export const savedPlaces = {
   unstored: undefined as string | undefined,
   get(): string | undefined {
     try {
-      return this.unstored ?? localStorage.getItem(`${name}/places`) ?? undefined;
+      return this.unstored ?? localStorage.getItem(`${storageKey()}/places`) ?? undefined;
     } catch {
       return undefined;
     }
@@ -58,87 +31,28 @@ export const savedPlaces = {
   put(text: string | undefined) {
     this.unstored = undefined;
     try {
-      if (text) localStorage.setItem(`${name}/places`, text);
-      else localStorage.removeItem(`${name}/places`);
+      if (text) localStorage.setItem(`${storageKey()}/places`, text);
+      else localStorage.removeItem(`${storageKey()}/places`);
     } catch {
       this.unstored = text;
     }
   },
 };
 
-/** beforeErase holds functions that delete the user's other databases. */
-export const beforeErase = new Set<() => Promise<void>>();
-
-/** erase deletes all of the current user's data on this device. */
-export async function erase() {
+/** eraseOtherData deletes what the user has on this device outside the database. */
+export async function eraseOtherData(): Promise<void> {
   savedPlaces.put(undefined);
   await Promise.all([...beforeErase].map((erase) => erase()));
-  return eraseCache();
 }
 
-/** eraseCache deletes the database but keeps the saved places, which cannot be restored from the server. */
+/** eraseCache closes the client and deletes the database. The saved places and the encryption keys stay. */
 export async function eraseCache(): Promise<void> {
-  memory.clear();
-  const storage = await db;
-  db = Promise.resolve(undefined);
-  await storage?.destroy().catch(() => {}); // If storage is blocked, there is nothing to delete.
+  await kith.close();
+  await deleteDatabase();
 }
 
-const followed = new Map<string, () => unknown>();
-const changed = new Set<string>();
-let timer = 0;
-
-/** autosave persists the result of `read` whenever its signals change. Writes are batched once per second. */
-export function autosave(key: string, read: () => unknown) {
-  followed.set(key, read);
-  let first = true;
-  effect(() => {
-    read();
-    if (!first) note(key);
-    first = false;
-  });
+/** dropServerData deletes the cached copies of the server's data, and stores no more. Unsent messages stay. */
+export async function dropServerData(): Promise<void> {
+  await kith.clearCache();
+  await Promise.all([...(await load('mine:')).keys()].map((key) => save(key, undefined)));
 }
-
-function note(key: string) {
-  changed.add(key);
-  timer ||= self.setTimeout(saveCache, 1000);
-}
-
-/**
- * saveCache saves all changes in one transaction, so that the stored sync token is never ahead of the stored
- * logs.
- */
-export async function saveCache() {
-  clearTimeout(timer);
-  timer = 0;
-  if (!writer || !changed.size) return;
-  const rows = [...changed].map((key) => [key, followed.get(key)!()] as const);
-  changed.clear();
-  await tryWrite(rows);
-}
-
-/** True if this tab is the elected writer of autosaved state. */
-let writer = false;
-
-/** electWriter uses a Web Lock to make one tab the writer. Another tab takes over when the writer closes. */
-export function electWriter() {
-  addEventListener('pagehide', saveCache);
-  const serve = async () => {
-    writer = true;
-    for (const key of followed.keys()) note(key);
-    await retired;
-    writer = false;
-    const cached = [followed, await load('log:'), await load('mine:')].flatMap((rows) => [...rows.keys()]);
-    await tryWrite(cached.map((key) => [key, undefined]));
-  };
-  void (navigator.locks?.request(name, serve) ?? serve()); // Web Locks require HTTPS or localhost.
-}
-
-/**
- * retireWriter makes this tab stop persisting and delete the cached server data. If another tab takes
- * over, it rewrites the cache from its own state.
- */
-export let retireWriter: () => void;
-const retired = new Promise<void>((resolve) => {
-  retireWriter = resolve;
-});

@@ -1,16 +1,16 @@
 // The SDK's state, and the lists and names that the screens derive from it.
 
-import type { Person } from '@kith/sdk/core';
+import type { Person } from '@kith/sdk';
 import type { ContactName } from '@kith/sdk/types';
 import { computed, signal } from '@preact/signals';
-import { core } from '../api/core.ts';
+import { kith } from '../api/client.ts';
 import { t } from '../i18n/index.ts';
 import { dialogsIn, type Dialog } from './dialog.ts';
 import { threadDialog } from './threads.ts';
 
 export type { Person };
-export const { me, dialogs, log, updateDialog } = core.store;
-export const { person, knownPeople, updatePeople, replacePeople, setWatchedPerson, unwatchPerson } = core.people;
+export const { me, dialogs, log, updateDialog } = kith.state;
+export const { person, knownPeople, updatePeople, replacePeople, setWatchedPerson, unwatchPerson } = kith.state.people;
 
 /** chats is the main chat list. It includes the user's own page only after they have posted to it. */
 export const chats = computed(() =>

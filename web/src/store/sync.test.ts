@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { signal } from '@preact/signals';
 import type { Listener } from '@kith/sdk/connection';
-import { core } from '../api/core.ts';
+import { kith } from '../api/client.ts';
+import { saveSession } from '../api/session.ts';
 import { throttled } from '../api/throttle.ts';
 import { fromPage, type Log } from '@kith/sdk/log';
 import { enqueue } from './outbox.ts';
@@ -9,25 +10,19 @@ import { dialog, log } from './state.ts';
 import { onEvent, scheduleSync, startSync, trackConversation } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
-vi.mock('@kith/sdk/connection', () => ({
-  createConnection: () => ({
+vi.mock('@kith/sdk/connection', async (original) => {
+  const actual = await original<typeof import('@kith/sdk/connection')>();
+  const { signal } = await import('@preact/signals');
+  const createConnection = (context: never) => ({
+    ...actual.createConnection(context),
     connected: signal(true),
     connect(_: string, listener: object) {
       replies.listener = listener;
     },
     call: async (method: string) => replies[method] ?? {},
-  }),
-}));
-vi.mock('../api/session.ts', () => ({ signOuts: {}, randomId: () => String(Math.random()) }));
-vi.mock('./persist.ts', () => ({
-  beforeErase: new Set(),
-  storageKey: () => '',
-  openDatabase() {},
-  electWriter() {},
-  autosave() {},
-  save() {},
-  load: async () => new Map(),
-}));
+  });
+  return { ...actual, createConnection };
+});
 
 /** synced holds the next replies to Dialogs.Sync. */
 const synced: object[] = [];
@@ -40,7 +35,8 @@ const said = (...seqs: number[]) => ({
 const seqs = (conversation: number) => log(conversation).value.rows.map((row) => row.seq);
 
 test('after a recovery of the server, the open chat has its messages, and a repeated reply leaves no gap in another', async () => {
-  await startSync({ user: 'ann' } as never);
+  saveSession(`header.${btoa('{"sub": "ann"}').replaceAll('=', '')}.signature`);
+  await startSync();
   replies['Messages.History'] = said(6);
   trackConversation(1);
   await vi.waitFor(() => expect(seqs(1)).toEqual([6]));
@@ -92,7 +88,7 @@ test('a flood in a chat that is not open fills neither the memory nor the line o
       requests++;
     },
   });
-  core.throttle.backOff();
+  kith.core.throttle.backOff();
   for (let seq = 901; seq <= 1000; seq++) event('c:3', { type: 'MessageEdited', body: { seq } } as never);
   throttled(() => {
     before = requests;

@@ -1,16 +1,15 @@
 // The threads of groups and channels. An open thread is presented as a dialog, so that it can use a chat's message
 // list and composer.
 
-import { createThreads } from '@kith/sdk/core';
 import { messagesOf } from '@kith/sdk/log';
 import type { DialogInfo, GetThreadResponse } from '@kith/sdk/types';
 import { computed, type ReadonlySignal } from '@preact/signals';
-import { core } from '../api/core.ts';
+import { kith } from '../api/client.ts';
 import type { Dialog } from './dialog.ts';
 
-const { dialogs, log } = core.store;
+const { dialogs, log } = kith.state;
 
-export const threads = createThreads(core);
+export const { threads } = kith.state;
 
 export const isThread = (d?: Dialog) => d?.info?.type === 'THREAD';
 

@@ -1,25 +1,17 @@
 // Runs the SDK's encounter detection for the signed-in user.
 
-import type { Storage } from '@kith/sdk';
 import { openEncounters, type Encounters } from '@kith/sdk/encounters';
 import { computed, effect, signal, untracked } from '@preact/signals';
-import { core } from '../../../src/api/core.ts';
-import { call } from '../../../src/api/socket.ts';
+import { kith } from '../../../src/api/client.ts';
 import { encountersPurpose } from '../../../src/store/nearby.ts';
 import { lastError, outbox, type OutboxItem } from '../../../src/store/outbox.ts';
-import { beforeErase, load, save, savedPlaces } from '../../../src/store/persist.ts';
+import { beforeErase, savedPlaces } from '../../../src/store/persist.ts';
 import { onEvent } from '../../../src/store/sync.ts';
 import { serverNow } from '../../../src/store/time.ts';
-import { foreground, whileConnected } from '../lifecycle.ts';
+import { foreground } from '../lifecycle.ts';
 import { fixInterval, forgetFix, isAtPrivatePlace, privatePlaces, updateFix } from './private-places.ts';
 import { requestPermission, scanner, stopRadio, update } from './scanner.ts';
 import { strings } from './strings.ts';
-
-/** The user's database. Its reads wait until a user has signed in, and a sign-out deletes it. */
-const storage: Storage = {
-  read: load,
-  write: async (changes) => void (await Promise.all(changes.map((change) => save(...change)))),
-};
 
 const encounters = signal<Encounters | undefined>(undefined);
 
@@ -43,10 +35,7 @@ export const turnOff = () => encounters.peek()?.turnOff();
 
 export async function startEncounters() {
   await stopRadio();
-  const opened = await openEncounters(
-    { core, storage, call: (method, request) => whileConnected(() => call(method, request)) },
-    { scanner, isAtPrivatePlace, now: serverNow },
-  );
+  const opened = await openEncounters(kith, { scanner, isAtPrivatePlace, now: serverNow });
   encounters.value = opened;
   beforeErase.add(async () => {
     await opened.turnOff();

@@ -1,7 +1,6 @@
 // Storage settings: shows the size of the cache, and clears it.
 
 import { signal } from '@preact/signals';
-import { disconnect } from '../../api/socket.ts';
 import { hasEncryptedChats } from '../../components/loaders/encryption.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
@@ -24,7 +23,6 @@ const forgetAll = () =>
     withUnsentWarning(savedPlaces.get() ? `${t.forgetHereDescription} ${t.placesStay}` : t.forgetHereDescription),
     t.forget,
     async () => {
-      disconnect();
       await eraseCache();
       location.reload();
     },

@@ -3,8 +3,6 @@ import { call } from '../../api/socket.ts';
 import { maxHashes, uploadAudience } from './audience.ts';
 
 vi.mock('../../api/socket.ts', () => ({ call: vi.fn(async () => ({})) }));
-vi.mock('../../api/core.ts', () => ({ core: {} }));
-vi.mock('@kith/sdk/retry', () => ({ withRetries: (_: unknown, __: unknown, send: () => unknown) => send() }));
 
 /** upload returns the hashes that reach the server. */
 async function upload(content: BlobPart): Promise<string[]> {

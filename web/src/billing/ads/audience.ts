@@ -1,7 +1,6 @@
 // Uploads an ad's audience. Phone numbers are hashed on the device.
 
-import { withRetries } from '@kith/sdk/retry';
-import { core } from '../../api/core.ts';
+import { kith } from '../../api/client.ts';
 import { call } from '../../api/socket.ts';
 import { formatBytes } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
@@ -17,5 +16,7 @@ export async function uploadAudience(campaign_id: number, file: File) {
   const { readAudience } = await import('./audience-file.ts');
   const hashes = await readAudience(file, maxHashes, strings);
   for (let i = 0; i < hashes.length; i += batchSize)
-    await withRetries(core, [], () => call('Ads.AddAudience', { campaign_id, hashes: hashes.slice(i, i + batchSize) }));
+    await kith.state.withRetries(() =>
+      call('Ads.AddAudience', { campaign_id, hashes: hashes.slice(i, i + batchSize) }),
+    );
 }

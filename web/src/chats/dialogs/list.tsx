@@ -1,7 +1,7 @@
 // The chat list. Pinned chats come first; the rest are sorted by latest message.
 
 import type { ComponentChildren } from 'preact';
-import { mayBeSent } from '@kith/sdk/core';
+import { mayBeSent } from '@kith/sdk';
 import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';

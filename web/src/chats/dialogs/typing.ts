@@ -1,5 +1,4 @@
-import { trackTyping } from '@kith/sdk/core';
-import { core } from '../../api/core.ts';
+import { kith } from '../../api/client.ts';
 
 /** typingIn returns the IDs of the users typing in a conversation. */
-export const typingIn = trackTyping(core);
+export const { typingIn } = kith.state;

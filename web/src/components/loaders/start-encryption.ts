@@ -1,12 +1,10 @@
-// Starts encryption. This module is in the initial bundle, so the SDK's routing applies before the engine has loaded.
+// Loads the encryption engine.
 
-import { createRoute } from '@kith/sdk/encryption/routing';
 import { isEncryptionSupported } from '@kith/sdk/encryption/state';
-import { core } from '../../api/core.ts';
 import { call, connected } from '../../api/socket.ts';
 import { hasEngineStore } from '../../store/encrypted.ts';
 import { onEvent } from '../../store/sync.ts';
-import { deviceState, invoke } from '../../store/encryption.ts';
+import { deviceState } from '../../store/encryption.ts';
 
 /** How long to wait after Keys.Status has failed, in ms. */
 const retryDelay = 5000;
@@ -26,5 +24,3 @@ export function startEncryption() {
   const stop = onEvent(({ type }) => type === 'Connected' && check());
   if (hasEngineStore()) void load();
 }
-
-core.hooks.route = createRoute(core, invoke, isEncryptionSupported());

@@ -3,7 +3,7 @@
 import { Backups, type BackupOptions, type Restored } from '@kith/sdk/encryption/backup';
 import { backupItem, settingsItem, type BackupSettings } from '@kith/sdk/encryption/vault';
 import { computed, effect, signal } from '@preact/signals';
-import { core } from '../../api/core.ts';
+import { kith } from '../../api/client.ts';
 import { auth } from '../../api/http.ts';
 import { serverOrigin } from '../../api/platform.ts';
 import { call, connected } from '../../api/socket.ts';
@@ -34,7 +34,7 @@ const lastDeletionRow = 'backup-last-deletion';
 
 const lockName = 'kith-backup-schedule';
 
-export const backups = new Backups({ core, call, engine, url: serverOrigin(), auth });
+export const backups = new Backups({ core: kith.core, call, engine, url: serverOrigin(), auth });
 
 /** backupProgress is the share that this tab's backup has uploaded, or undefined if none is running. */
 export const backupProgress = signal<number | undefined>(undefined);

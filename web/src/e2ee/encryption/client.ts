@@ -2,8 +2,8 @@
 
 import { connectEngine } from '@kith/sdk/encryption/client';
 import workerUrl from '../../../../sdk/typescript/src/encryption/worker.ts?worker&url';
-import { core } from '../../api/core.ts';
-import { auth, httpCallServer } from '../../api/http.ts';
+import { kith } from '../../api/client.ts';
+import { auth } from '../../api/http.ts';
 import { serverOrigin } from '../../api/platform.ts';
 import { trustedScriptUrl } from '../../api/script-url.ts';
 import { KithError } from '../../api/socket.ts';
@@ -14,10 +14,10 @@ import { state } from '../../store/encryption.ts';
 
 pins.add([]); // The record's presence starts the engine at the next page load.
 
-export const invoke = connectEngine(core, state, {
+export const invoke = connectEngine(kith.core, state, {
   name: engineName(),
   worker: () => new Worker(trustedScriptUrl(workerUrl), { type: 'module' }),
-  httpCall: httpCallServer,
+  httpCall: (method, request) => kith.callServer(method, request),
   fileServer: { url: serverOrigin(), auth },
   signal: erased.signal,
   onCrash: (cause) => console.warn('encryption: restarting:', cause),

@@ -1,8 +1,7 @@
 // Maps terminal disconnect codes to the reason shown on the sign-in screen. Codes below 3000 come from the
 // SDK; the rest are defined in docs/api.md and gateway/session.
 
-import { codeRestored, codeSessionAge } from '../../api/core.ts';
-import { codeExpired, codeSignedOut } from '../../api/socket.ts';
+import { codeExpired, codeRestored, codeSessionAge, codeSignedOut } from '../../api/socket.ts';
 
 /**
  * codeRestricted means that the user must meet a requirement, such as accepting the terms, before

@@ -6,21 +6,20 @@ import { useEffect, useRef } from 'preact/hooks';
 import { Welcome } from './welcome.tsx';
 import { fetchSignInMethods, signInMethods } from './proofs.ts';
 import { closeCode, codeSignedOut } from '../../api/socket.ts';
-import { clearSession, saveSession, type Session } from '../../api/session.ts';
+import { saveSession } from '../../api/session.ts';
 import { Logo } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, SheetHost } from '../../ui/sheet.tsx';
 import { stopPush } from '../../messaging/push/entry.ts';
-import { erase, retireWriter } from '../../store/persist.ts';
+import { dropServerData } from '../../store/persist.ts';
 import { me } from '../../store/state.ts';
 import { startSession } from './start-session.ts';
 import { strings } from './strings.ts';
 import { t } from '../../i18n/index.ts';
 import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
 import { appName, hasCustomName } from '../../store/branding.ts';
-import { nativeApp, serverOrigin } from '../../api/platform.ts';
+import { serverOrigin } from '../../api/platform.ts';
 import { Slot } from '../../ui/slot.tsx';
-import { dropMark } from '../../api/http.ts';
 import { keepAllDrafts } from '../../store/unsent-drafts.ts';
 import { route } from '../../route.ts';
 import { ResetAccess } from './reset-access.tsx';
@@ -30,14 +29,11 @@ const required = () => import('../legal/onboarding.tsx');
 export function SignIn({ heading = hasCustomName ? appName : new URL(serverOrigin()).hostname }: { heading?: string }) {
   const why = signInReason(closeCode.value);
   useEffect(() => {
-    if (why === 'expired' || why === 'invalid') retireWriter(); // Drop the cache, since deletions and sign-outs can no longer reach this tab.
+    if (why === 'expired' || why === 'invalid') void dropServerData(); // Drop the cache, since deletions and sign-outs can no longer reach this tab.
     if (why === 'restored') keepAllDrafts();
     if (closeCode.value !== codeSignedOut) return;
     closeSheet();
     void stopPush();
-    if (nativeApp?.secrets) dropMark(); // In a browser, another tab may still need it to delete the cookie.
-    clearSession(); // The device may be lost or stolen.
-    void erase();
   }, [closeCode.value]);
   useEffect(() => void fetchSignInMethods(), []);
   useEffect(() => {
@@ -99,10 +95,10 @@ export function SignIn({ heading = hasCustomName ? appName : new URL(serverOrigi
   );
 }
 
-function enter(next: Session) {
+function enter() {
   if (me.value)
     location.reload(); // Clear the previous user's data from memory.
-  else void startSession(next);
+  else void startSession();
 }
 
 /** Link is the form for pasting a sign-in link or token. */
@@ -115,7 +111,7 @@ function Link() {
     e.preventDefault();
     const next = saveSession(text.value);
     wrong.value = !next;
-    if (next) enter(next);
+    if (next) enter();
   };
   return (
     <form onSubmit={send}>

@@ -2,7 +2,7 @@
 // that the app behaves the same after either.
 
 import { reconnectOnChanges } from '../../api/reconnect.ts';
-import { inPortal, type Session } from '../../api/session.ts';
+import { inPortal } from '../../api/session.ts';
 import { startEncryption } from '../../components/loaders/start-encryption.ts';
 import { loadFeatures } from '../../store/features.ts';
 import { startPresence } from '../../store/presence.ts';
@@ -10,12 +10,14 @@ import { startPush } from '../../messaging/push/entry.ts';
 import { startSync } from '../../store/sync.ts';
 import { serverOrigin } from '../../api/platform.ts';
 
+const loadFileRules = async () => (await import('../../messaging/files/upload.ts')).fileRules;
+
 /** startSession resolves once the cached state has loaded. Call it at most once per page. */
-export async function startSession(session: Session) {
+export async function startSession() {
   reconnectOnChanges();
-  if (inPortal) return startSync(session);
+  if (inPortal) return startSync();
   startPresence();
-  await Promise.all([startSync(session), loadFeatures()]);
+  await Promise.all([startSync({ loadFileRules }), loadFeatures()]);
   startEncryption();
   startPush();
   if (serverOrigin() !== location.origin) return; // The Kith app contains the client's files.

@@ -3,28 +3,23 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { dropCookie, httpCall } from '../../api/http.ts';
-import { call, disconnect, connected, type KithError } from '../../api/socket.ts';
-import { clearSession, inPortal } from '../../api/session.ts';
+import { httpCall } from '../../api/http.ts';
+import { call, connected, type KithError } from '../../api/socket.ts';
+import { inPortal } from '../../api/session.ts';
 import type { DeletionPolicyResponse } from '@kith/sdk/types';
 import { loadOnlyCopy, mayHoldHistory } from '../../components/loaders/encryption.tsx';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { deletedRoute } from '../accounts/close-codes.ts';
-import { stopPush } from '../../messaging/push/entry.ts';
-import { erase } from '../../store/persist.ts';
+import { endSession } from '../accounts/sign-out.tsx';
 import { me, person } from '../../store/state.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
 
 /** leave erases the user's local data and reloads to show the deletion confirmation. */
 async function leave() {
-  disconnect();
-  await stopPush();
-  await dropCookie();
-  clearSession();
-  await erase();
+  await endSession({ isRevoked: true });
   location.replace(location.pathname + deletedRoute);
   location.reload();
 }

@@ -3,12 +3,13 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { thumbHashToDataURL } from 'thumbhash';
+import { kith } from '../../api/client.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { formatBytes } from '../../i18n/index.ts';
 import type { FileError } from './fetch.ts';
 import './files.css';
-import { blobsOf, cancelWithUndo, progress } from './send.ts';
+import { blobsOf, cancelWithUndo } from './send.ts';
 import { strings } from './strings.ts';
 
 /** decodeBase64 decodes a bytes field of an API response. */
@@ -51,7 +52,7 @@ export function useOutboxUrl(sending: OutboxItem | undefined, ref?: string): str
 /** uploadProgress returns an upload's progress as a fraction from 0 to 1 and as a label. */
 export function uploadProgress({ id, parts = [] }: OutboxItem) {
   const sum = (some: typeof parts) => some.reduce((n, p) => n + p.bytes, 0);
-  const { bytes: sent = sum(parts.filter((p) => p.done)), waits } = progress.value[id] ?? { waits: true };
+  const { bytes: sent = sum(parts.filter((p) => p.done)), waits } = kith.uploads.value.get(id) ?? { waits: true };
   return {
     part: sent / sum(parts),
     description: waits ? strings.waits : strings.partOf(formatBytes(sent), formatBytes(sum(parts))),

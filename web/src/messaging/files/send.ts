@@ -1,25 +1,17 @@
 // Queues files in the outbox and cancels queued uploads.
 
-import { signal } from '@preact/signals';
+import type { AddFile } from '@kith/sdk';
+import { kith } from '../../api/client.ts';
 import { httpCall } from '../../api/http.ts';
-import type { Method, Request } from '../../api/socket.ts';
+import type { Request } from '../../api/socket.ts';
 import { randomId } from '../../api/session.ts';
 import type { AlbumItem, Content, Text } from '@kith/sdk/types';
-import { isEncrypted } from '../../store/encrypted.ts';
 import { isSecret } from '../../store/encryption.ts';
 import { confirm } from '../../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../../store/drafts.ts';
-import { load, save } from '../../store/persist.ts';
+import { load } from '../../store/persist.ts';
 import { lastSeq } from '@kith/sdk/log';
-import {
-  autoDelete,
-  discard,
-  outbox,
-  enqueue,
-  uploading,
-  type PendingFile,
-  type OutboxItem,
-} from '../../store/outbox.ts';
+import { autoDelete, discard, outbox, enqueue, uploading, type OutboxItem } from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { encryptedPrefix, itemsOf, textOf, withCaption } from '../../store/message-content.ts';
@@ -28,76 +20,13 @@ import { requeue } from '../../components/unsend.ts';
 import { offerUndo } from '../../ui/undo.tsx';
 import { strings } from './strings.ts';
 
-/** progress holds the uploaded byte count by outbox item ID. It is shared across tabs. */
-export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});
-const tabs = new BroadcastChannel('kith-progress');
-const note = ([id, now]: [string, (typeof progress.value)[string]]) => {
-  progress.value = Object.fromEntries(
-    Object.entries({
-      ...progress.value,
-      [id]: now && { ...now, bytes: now.bytes ?? progress.value[id]?.bytes },
-    }).filter(([, p]) => p),
-  );
-};
-tabs.onmessage = (event) => note(event.data);
-export const reportProgress = (...news: Parameters<typeof note>[0]) => {
-  note(news);
-  tabs.postMessage(news);
-};
-
-/** In-memory copies of the files queued by this tab, in case browser storage is full. */
-const here = new Map<string, Blob[]>();
-outbox.subscribe((all) => {
-  for (const id of here.keys()) if (!all.some((s) => s.id === id)) here.delete(id);
-});
+export type { AddFile };
 
 /** blobsOf returns the blobs of an outbox item, indexed by part. */
-export const blobsOf = async (id: string) => here.get(id) ?? storedBlobs(id);
-const storedBlobs = async (id: string) => (await load<Blob[]>(`blobs:${id}`)).get(`blobs:${id}`);
-
-/** blobToUpload returns the bytes of part i, or of its converted copy. Copies are stored after the picked files. */
-export async function blobToUpload({ id, parts }: OutboxItem, i: number) {
-  const index = parts![i]!.conversions ? parts!.length + i : i;
-  const local = here.get(id)?.[index];
-  return local?.size === parts![i]!.bytes ? local : (await storedBlobs(id))?.[index]; // Another tab may have converted it.
-}
-
-/** saveConverted stores the converted copy of part i, unless the item has been discarded. */
-export async function saveConverted({ id, parts }: OutboxItem, i: number, copy: Blob) {
-  const blobs = [...((await blobsOf(id)) ?? [])];
-  if (!outbox.peek().some((s) => s.id === id)) return;
-  blobs[parts!.length + i] = copy;
-  here.set(id, blobs);
-  await save(`blobs:${id}`, blobs);
-}
-
-/** AddFile registers a file for upload and returns a placeholder ref to use in the request. */
-export type AddFile = (blob: Blob, name: string, mode?: PendingFile['mode']) => { ref: string; bytes: number };
+export const blobsOf = (id: string) => kith.queuedFiles(id);
 
 /** enqueueWithFiles queues a request that is sent after its files have been uploaded. */
-export function enqueueWithFiles<M extends Method>(
-  method: M,
-  make: (add: AddFile) => Omit<Request<M>, 'request_id'>,
-  more?: Pick<OutboxItem, 'afterSeq' | 'batch' | 'isCopy'>,
-) {
-  const [id, parts, blobs] = [randomId(), [] as PendingFile[], [] as Blob[]];
-  const request = make((blob, name, mode) => {
-    const ref = `new-${randomId()}`;
-    const mime = mode === 'document' || mode === 'original' ? '' : blob.type.split(';')[0]!;
-    parts.push({ as: ref, name, mime, bytes: blob.size, mode });
-    blobs.push(blob);
-    return { ref, bytes: blob.size };
-  });
-  void save(`blobs:${id}`, blobs);
-  const encrypt = method === 'Messages.Send' && isEncrypted((request as Request<'Messages.Send'>).conversation_id);
-  const reply = enqueue(method, request, {
-    ...more,
-    id,
-    parts: encrypt ? parts.map((p) => ({ ...p, encrypt })) : parts,
-  });
-  here.set(id, blobs);
-  return reply;
-}
+export const enqueueWithFiles = kith.submitWithFiles.bind(kith);
 
 type Reply = Request<'Messages.Send'>['reply'];
 
@@ -226,17 +155,13 @@ export async function cancelWithUndo(...ids: string[]) {
     }),
   );
   if (!taken.length) return;
-  const undo = async () => {
-    await Promise.all(taken.map(({ item, blobs }) => save(`blobs:${item.id}`, blobs)));
-    for (const { item, blobs } of taken) {
-      requeue(item);
-      if (blobs) here.set(item.id, blobs);
-    }
+  const undo = () => {
+    for (const { item, blobs } of taken) requeue(item, blobs);
   };
   const commit = () => {
     for (const { item } of taken) deleteUploads(item);
   };
-  offerUndo(() => void undo(), commit);
+  offerUndo(undo, commit);
 }
 
 /** takeBack removes a message from the outbox and returns it, unless it may already be sent. */

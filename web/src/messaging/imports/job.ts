@@ -1,8 +1,7 @@
 // Runs one import at a time. It continues while the user visits other screens.
 
-import { waitToRetry } from '@kith/sdk/retry';
 import { effect, signal } from '@preact/signals';
-import { core } from '../../api/core.ts';
+import { kith } from '../../api/client.ts';
 import { httpCall } from '../../api/http.ts';
 import { connected, KithError } from '../../api/socket.ts';
 import { hasImportJob, setUnfinishedImport } from '../../store/imports.ts';
@@ -124,7 +123,7 @@ function retrying(stopped: AbortSignal): Retry {
       } catch (error) {
         if (!isTemporary(error) || attempt === maxRetries) throw error;
         show(connected.value ? 'throttled' : 'offline'); // A rate-limited upload also fails with `offline`.
-        await waitToRetry(core, attempt, stopped);
+        await kith.state.waitToRetry(attempt, stopped);
       }
     }
   };

@@ -1,8 +1,6 @@
 // Uploads the attachments of an export. As with any upload, the server removes their metadata.
 
-import { restartOnReconnect } from '@kith/sdk/uploader';
 import type { Media, Video, Voice } from '@kith/sdk/types';
-import { core } from '../../api/core.ts';
 import { httpCall } from '../../api/http.ts';
 import { randomId } from '../../api/session.ts';
 import type { KithError } from '../../api/socket.ts';
@@ -106,12 +104,8 @@ export class Uploads {
     const request = { request_id: randomId(), name, bytes: blob.size };
     const { ref = '' } = await this.retry(() => httpCall('Files.Begin', request));
     this.refs.add(ref);
-    const resume = () =>
-      restartOnReconnect(core, { signal: this.signal }, ({ signal, onProgress }) =>
-        transfer(ref, blob, signal, onProgress),
-      );
     try {
-      await this.retry(resume);
+      await this.retry(() => transfer(ref, blob, this.signal));
     } catch (error) {
       this.discard(ref);
       throw error;

@@ -1,7 +1,7 @@
 // Renders a message bubble.
 
 import { useState } from 'preact/hooks';
-import { mayBeSent } from '@kith/sdk/core';
+import { mayBeSent } from '@kith/sdk';
 import { connected as online } from '../../api/socket.ts';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import { loadChatScreens } from '../../components/loaders/encryption.tsx';

@@ -4,6 +4,7 @@ import { batch } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '@kith/sdk/types';
+import { kith } from '../../api/client.ts';
 import { call } from '../../api/socket.ts';
 import { isAssistant, isSaved, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
@@ -13,7 +14,7 @@ import { enqueue } from '../../store/outbox.ts';
 import { dialog, log, me } from '../../store/state.ts';
 import { throttled } from '../../api/throttle.ts';
 import { fetchMessage } from '../../store/queries.ts';
-import { epoch, onEvent } from '../../store/sync.ts';
+import { onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
 import { useFileDrop, useRestoredFiles } from '../../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
@@ -124,7 +125,7 @@ export function edit(conversation: number, message: Message) {
   const text = textOf(message.body.content);
   editing(conversation).value = {
     edits: message,
-    epoch: epoch.peek(),
+    epoch: kith.epoch,
     ...(markdown.value && !isPlain(conversation)
       ? markdown.value.toMarkdown(text)
       : { text: text.text ?? '', marks: text.entities }),

@@ -9,7 +9,7 @@ import { messagesOf, type Log } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { me } from '../../store/state.ts';
-import { catchingUp, reactions, trackConversation, trackThread } from '../../store/sync.ts';
+import { catchingUp, reactions, trackConversation } from '../../store/sync.ts';
 import { Answers } from '../../components/loaders/assistant.tsx';
 import { refOf } from '../../store/message-content.ts';
 import { useActivity } from './activity.ts';
@@ -32,8 +32,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const conversation = d.conversation_id!;
   const box = useRef<HTMLDivElement>(null);
   const view = useMemo(() => new HistoryView(conversation), [conversation]);
-  const track = isThread(d) ? trackThread : trackConversation;
-  useEffect(() => track(conversation, view.elsewhere), [view, d.info?.large]);
+  useEffect(() => trackConversation(conversation, view.elsewhere), [view, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!, Boolean(seq)), [view]);
   useLayoutEffect(() => {
     if (seq) view.jump(seq);

@@ -1,24 +1,11 @@
 // Pages through message history in both directions. Reactions and polls are fetched with each page to
 // avoid layout shifts.
 
-import type { Signal } from '@preact/signals';
-import { call } from '../../api/socket.ts';
+import { firstSeq, lastSeq, type Log, type Message } from '@kith/sdk/log';
 import type { Event } from '@kith/sdk/types';
-import {
-  applyEvent,
-  firstSeq,
-  fromPage,
-  lastSeq,
-  messagesOf,
-  appendPage,
-  prependPage,
-  type Log,
-  type Page,
-} from '@kith/sdk/log';
-import { onEvent, pageSize, reactions } from '../../store/sync.ts';
+import { kith } from '../../api/client.ts';
+import { onEvent, reactions, type DetachedLog } from '../../store/sync.ts';
 import { fetchPolls } from './polls.ts';
-
-type PageCursor = { before: number } | { after: number } | { around: number } | { at: number };
 
 /**
  * onMessageChanges subscribes to events that may edit or delete a conversation's messages. It returns a
@@ -33,46 +20,25 @@ export const onMessageChanges = (conversation: number, what: (event: Event) => v
       what(e as Event);
   });
 
-/**
- * read fetches a history page with its reactions and polls, then applies any edits and deletions that
- * arrived during the fetch.
- */
-async function read(conversation: number, where: PageCursor): Promise<Page> {
-  const meanwhile: Event[] = [];
-  const stop = onMessageChanges(conversation, (event) => meanwhile.push(event));
-  try {
-    const answer = await call('Messages.History', { conversation_id: conversation, limit: pageSize, ...where });
-    const messages = messagesOf(fromPage(answer));
-    await Promise.all([
-      reactions.load(
-        conversation,
-        messages.map((m) => m.seq),
-      ),
-      fetchPolls(conversation, messages),
-    ]);
-    return { ...answer, events: [...meanwhile.reduce(applyEvent, fromPage(answer)).rows] };
-  } finally {
-    stop();
-  }
-}
+const prefetchFor = (conversation: number) => (messages: Message[]) =>
+  Promise.all([
+    reactions.load(
+      conversation,
+      messages.map((m) => m.seq),
+    ),
+    fetchPolls(conversation, messages),
+  ]);
 
 /**
  * loadMore extends a log by one page, or loads the latest page into an empty log. It does nothing if the
  * same load is in flight, and throws if the request fails.
  */
-export async function loadMore(conversation: number, log: Signal<Log>, way: 'before' | 'after') {
-  const end = () => (way === 'before' ? firstSeq(log.value) : lastSeq(log.value));
-  const from = end();
+export async function loadMore(conversation: number, log: DetachedLog, way: 'before' | 'after') {
   const key = `${conversation} ${way}`;
-  if (!log.value[way] || (from === undefined && way === 'after') || loading.has(key)) return;
+  if (loading.has(key)) return;
   loading.add(key);
   try {
-    const next = await read(
-      conversation,
-      way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! },
-    );
-    if (end() !== from) return; // The log changed, so this page is no longer adjacent to it.
-    log.value = way === 'before' ? prependPage(log.value, next) : appendPage(log.value, next);
+    await kith.state.loadMore(conversation, log, way, prefetchFor(conversation));
   } finally {
     loading.delete(key);
   }
@@ -80,8 +46,8 @@ export async function loadMore(conversation: number, log: Signal<Log>, way: 'bef
 const loading = new Set<string>();
 
 /** loadAround fetches the history around a seq (`around`) or a timestamp (`at`). */
-export const loadAround = async (conversation: number, where: { around: number } | { at: number }): Promise<Log> =>
-  fromPage(await read(conversation, where));
+export const loadAround = (conversation: number, where: { around: number } | { at: number }): Promise<Log> =>
+  kith.state.loadAround(conversation, where, prefetchFor(conversation));
 
 /**
  * mergeWithLatest joins an older range of history to the latest range. It returns undefined if there is a

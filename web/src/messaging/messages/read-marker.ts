@@ -1,29 +1,15 @@
 // Advances read markers as the user views messages.
 
-import { createReadMarkers } from '@kith/sdk/core';
-import { core } from '../../api/core.ts';
-import { refreshViewCounts } from './views.tsx';
-import { storageKey } from '../../store/persist.ts';
-import { threads } from '../../store/threads.ts';
+import { kith } from '../../api/client.ts';
 import { nativeApp } from '../../api/platform.ts';
+import { refreshViewCounts } from './views.tsx';
 
-const move = createReadMarkers(core, refreshViewCounts);
+kith.state.onViewed(refreshViewCounts);
 
 export const isPageActive = () =>
   nativeApp?.foreground?.peek() ?? (document.visibilityState === 'visible' && document.hasFocus());
 
 /** markSeen marks messages up to `seq` as read, if the page is visible and focused. */
 export function markSeen(conversation: number, seq: number) {
-  if (!isPageActive()) return;
-  if (threads.rootOf(conversation)) threads.markRead(conversation, seq);
-  else if (move(conversation, seq)) tabs.postMessage([storageKey(), conversation, seq]);
+  if (isPageActive()) kith.state.markRead(conversation, seq);
 }
-
-/**
- * Shares read markers between tabs. Only one tab persists dialogs, so an unsent marker would otherwise be
- * lost when another tab closes.
- */
-const tabs = new BroadcastChannel('kith-read');
-tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => {
-  if (whose === storageKey()) move(conversation, seq);
-};

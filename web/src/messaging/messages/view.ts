@@ -289,11 +289,7 @@ export class HistoryView {
   }
 
   private async load(way: 'before' | 'after') {
-    await loadMore(
-      this.conversation,
-      this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation),
-      way,
-    ).catch(() => {
+    await loadMore(this.conversation, this.elsewhere.value ? this.elsewhere : log(this.conversation), way).catch(() => {
       this.failed = true;
     });
     if (this.elsewhere.value) this.enter(this.elsewhere.value);

@@ -1,8 +1,7 @@
 // The push code in the initial bundle. It reports foreground state to the server, and loads the rest.
 
-import { reportForeground } from '@kith/sdk/core';
-import { signal } from '@preact/signals';
-import { core } from '../../api/core.ts';
+import { effect, signal } from '@preact/signals';
+import { kith } from '../../api/client.ts';
 import { deviceStorage, session } from '../../api/session.ts';
 import { navigate } from '../../route.ts';
 import { notificationsEnabled, offerAnswered } from './preferences.ts';
@@ -49,9 +48,9 @@ export function startPush() {
   };
   for (const type of ['focus', 'blur', 'visibilitychange']) addEventListener(type, look);
   look();
-  reportForeground(core, () => {
+  effect(() => {
     void pushEnabled.value; // Resend when push is enabled; the server ignores users without a token.
-    return (nativeApp?.foreground ?? looking).value;
+    kith.setFocused((nativeApp?.foreground ?? looking).value);
   });
   navigator.serviceWorker?.addEventListener('message', (event) => {
     if (event.data.to) navigate(event.data.to);

@@ -41,7 +41,7 @@ const currentAppPage = () => appPages.find(({ name }) => name === path.value[2])
 
 export async function startPortal() {
   const current = session();
-  if (current) await startSession(current);
+  if (current) await startSession();
   render(<Portal />, document.getElementById('kith')!);
   guardFirstClick(location.hash.length > 2);
 }
