@@ -1,8 +1,9 @@
 // Measures UI latency with the CPU slowed down four times. Each result is the 95th percentile of the main thread's CPU
 // time until the screen updates, so other programs barely affect it. Only the delivery of an edit to another user is
-// measured in wall-clock time. Run it with `make bench`.
+// measured in wall-clock time. The chat list's results are medians. Run it with `make bench`, or only the chat list
+// with the argument `chat-list`.
 
-import { shared, Fixture } from './fixture.mjs';
+import { shared, Fixture, until } from './fixture.mjs';
 
 const slower = 4;
 const times = 40;
@@ -98,10 +99,78 @@ async function measure(fixture) {
   report('a start without a network', starting, 500);
 }
 
+/** firstRowTime runs in the page. It notes when the chat list first has a row. */
+const firstRowTime = () =>
+  new MutationObserver((_, observer) => {
+    if (!document.querySelector('.dialogs a')) return;
+    observer.disconnect();
+    console.timeStamp('first row');
+  }).observe(document, { childList: true, subtree: true });
+
+/** untilFirstRow opens a new page, and returns the CPU time until its chat list has a row. */
+async function untilFirstRow(context, url) {
+  const page = await context.newPage();
+  await page.addInitScript(firstRowTime);
+  const devtools = await context.newCDPSession(page);
+  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
+  const stamped = new Promise((resolve) => devtools.once('Performance.metrics', resolve));
+  await page.goto(url);
+  const { metrics } = await stamped;
+  return { page, time: metrics.find((m) => m.name === 'TaskDuration').value * 1000 * slower };
+}
+
+/** storedChats runs in the page. It returns the number of chats in the cache. */
+async function storedChats() {
+  const resultOf = (request) =>
+    new Promise((resolve) => request.addEventListener('success', () => resolve(request.result)));
+  let most = 0;
+  for (const { name } of await indexedDB.databases()) {
+    const database = await resultOf(indexedDB.open(name));
+    for (const store of database.objectStoreNames) {
+      const chats = await resultOf(database.transaction(store).objectStore(store).get('dialogs'));
+      most = Math.max(most, chats?.length ?? 0);
+    }
+    database.close();
+  }
+  return most;
+}
+
+/** measureChatList returns the median times to the first row, for a user with `count` direct chats. */
+async function measureChatList(fixture, count) {
+  const owner = await fixture.apiUser(`Owner${count}`);
+  await fixture.manyChats(owner, count);
+  const loads = [];
+  const reloads = [];
+  for (let i = 0; i < 3; i++) {
+    const context = await shared.context();
+    const url = `http://127.0.0.1:${shared.server.port}/`;
+    const first = await untilFirstRow(context, `${url}#token=${shared.server.token(owner.id, `browser-${i}`)}`);
+    loads.push(first.time);
+    await until(true, async () => (await first.page.evaluate(storedChats)) >= count);
+    await first.page.close();
+    reloads.push((await untilFirstRow(context, url)).time);
+    await context.close();
+  }
+  const median = (all) => all.sort((a, b) => a - b)[1];
+  return { 'a first load': median(loads), 'a reload': median(reloads) };
+}
+
+async function compareChatLists(fixture) {
+  const few = await measureChatList(fixture, 200);
+  const many = await measureChatList(fixture, 2000);
+  for (const what of Object.keys(few))
+    report(
+      `the first of 2,000 chats, on ${what}`,
+      [many[what]],
+      `${(1.5 * few[what]).toFixed(0)}: 1.5 times that of 200`,
+    );
+}
+
 await shared.start();
 try {
   const fixture = new Fixture();
-  await measure(fixture);
+  if (process.argv[2] !== 'chat-list') await measure(fixture);
+  await compareChatLists(fixture);
   await fixture.end();
 } finally {
   await shared.stop();

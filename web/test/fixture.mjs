@@ -174,6 +174,22 @@ export class Fixture {
     return conversation_id;
   }
 
+  /** manyChats gives a user `count` direct chats. Each has one message, which is "note" and its number. */
+  async manyChats(owner, count) {
+    let next = 0;
+    const openChats = async () => {
+      while (next < count) {
+        const i = next++;
+        const peer = this.unnamedUser(`${count}-${i}`);
+        await peer.call('Profiles.Change', { first_name: `Peer ${i}` });
+        const { conversation_id } = await peer.call('Directs.Open', { user_id: owner.id });
+        await owner.call('Directs.Open', { user_id: peer.id });
+        await peer.says(conversation_id, `note ${i}`);
+      }
+    };
+    await Promise.all(Array.from({ length: 8 }, openChats));
+  }
+
   /** chat creates Ann and Bob, and opens their chat in Ann's browser. Bob has no browser. */
   async chat(settings) {
     const [ann, bob] = [await this.person('Ann', settings), await this.apiUser('Bob')];

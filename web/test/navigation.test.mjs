@@ -64,3 +64,28 @@ browserTest('the send key can be Ctrl+Enter, and times follow the browser’s lo
   await ann.field.press('Control+Enter');
   await ann.log.getByText(/^\d+:\d\d\s[AP]M$/).waitFor();
 });
+
+browserTest('a long chat list draws few rows, and keeps its keys and its place', async (fixture) => {
+  const count = 100;
+  const ann = await fixture.person('Ann');
+  await fixture.manyChats(ann, count);
+  const { page } = ann;
+  const row = (position) => ann.chats.locator(`li[aria-posinset="${position}"][aria-setsize="${count}"] a`);
+  const focusedPosition = () => page.evaluate(() => Number(document.activeElement.closest('li')?.ariaPosInSet));
+  await row(count).waitFor();
+  assert.ok((await ann.chats.getByRole('listitem').count()) < 30);
+
+  await row(1).focus();
+  await page.keyboard.press('End');
+  assert.equal(await focusedPosition(), count);
+  for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowUp');
+  assert.equal(await focusedPosition(), count - 40);
+  await row(count - 44).waitFor();
+  assert.ok((await ann.chats.getByRole('listitem').count()) < 40);
+
+  const { y } = await row(count - 40).boundingBox();
+  await page.getByRole('link', { name: 'People', exact: true }).click();
+  await ann.chats.waitFor({ state: 'detached' });
+  await page.goBack();
+  await until(y, async () => (await row(count - 40).boundingBox()).y);
+});

@@ -10,6 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { Lock } from './loaders/encryption.tsx';
+import { VirtualRows } from '../ui/virtual-rows.tsx';
 
 interface ChatChecklistProps {
   among: Dialog[];
@@ -24,7 +25,7 @@ export function ChatChecklist({ among, initial, action, below, done }: ChatCheck
   const query = useSignal('');
   const to = useSignal(initial ?? []);
   const words = wordsOf(query.value);
-  const shown = among.filter((d) => hasAll(titleOf(d), words));
+  const shown = words.length ? among.filter((d) => hasAll(titleOf(d), words)) : among; // A title can need a request.
   const toggle = (id: number) => {
     to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id];
   };
@@ -56,26 +57,28 @@ export function ChatChecklist({ among, initial, action, below, done }: ChatCheck
         />
       </label>
       <ul class="rows people scroll" {...rovingTabIndex}>
-        {shown.map((d) => (
-          <li key={d.conversation_id}>
-            <label>
-              <ChatAvatar dialog={d} size={36} />
-              <b class="grow truncate" dir="auto">
-                {titleOf(d)}
-              </b>
-              <Lock dialog={d} />
-              <input
-                type="checkbox"
-                class="sr"
-                data-item
-                tabIndex={-1}
-                checked={to.value.includes(d.conversation_id!)}
-                onChange={() => toggle(d.conversation_id!)}
-              />
-              <i class="tick many">{to.value.includes(d.conversation_id!) && <Icon name="check" small />}</i>
-            </label>
-          </li>
-        ))}
+        <VirtualRows items={shown} keyOf={(d) => d.conversation_id!}>
+          {(d, row) => (
+            <li {...row}>
+              <label>
+                <ChatAvatar dialog={d} size={36} />
+                <b class="grow truncate" dir="auto">
+                  {titleOf(d)}
+                </b>
+                <Lock dialog={d} />
+                <input
+                  type="checkbox"
+                  class="sr"
+                  data-item
+                  tabIndex={-1}
+                  checked={to.value.includes(d.conversation_id!)}
+                  onChange={() => toggle(d.conversation_id!)}
+                />
+                <i class="tick many">{to.value.includes(d.conversation_id!) && <Icon name="check" small />}</i>
+              </label>
+            </li>
+          )}
+        </VirtualRows>
       </ul>
       {!shown.length && <p class="soft">{t.nothingFound}</p>}
       {below?.(to.value)}

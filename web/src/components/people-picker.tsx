@@ -14,6 +14,7 @@ import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
 import { hasDirectory, searchDirectory } from '../store/directory.ts';
 import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
 import { hasEncryptedChats } from './loaders/encryption.tsx';
+import { VirtualRows, type RowProps } from '../ui/virtual-rows.tsx';
 
 /** maxNameWords is the longest text that is taken for a name, in words. */
 const maxNameWords = 3;
@@ -82,7 +83,7 @@ export function PeoplePicker(props: PickerProps) {
   const words = wordsOf(sought.value);
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
   const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
-  const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => matches(person(id)));
+  const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => !words.length || matches(person(id)));
   const shown = [...new Set([...known, ...found, ...members])].filter((id) => id !== me.value && !without.includes(id));
   const howToFind = hasDirectory.value ? t.searchDirectory : t.howToFindPeople;
   const toggle = (id: string) => {
@@ -138,17 +139,19 @@ export function PeoplePicker(props: PickerProps) {
       {children || (
         <ul class="rows people scroll" aria-label={t.people} {...rovingTabIndex}>
           {firstRows}
-          {shown.map((id) =>
-            open ? (
-              <li key={id}>
-                <button class="wide" data-item tabIndex={-1} onClick={() => open(id)}>
-                  <PersonLabel id={id} />
-                </button>
-              </li>
-            ) : (
-              <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
-            ),
-          )}
+          <VirtualRows items={shown} keyOf={(id) => id}>
+            {(id, row) =>
+              open ? (
+                <li {...row}>
+                  <button class="wide" data-item tabIndex={-1} onClick={() => open(id)}>
+                    <PersonLabel id={id} />
+                  </button>
+                </li>
+              ) : (
+                <PersonRow row={row} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+              )
+            }
+          </VirtualRows>
           {otherRows}
           {!shown.length && !otherRows?.length && (
             <li class="soft">{[words.length > 0 && t.nobodyFound, !among && howToFind].filter(Boolean).join(' ')}</li>
@@ -172,9 +175,9 @@ function PersonLabel({ id }: { id: string }) {
   );
 }
 
-function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
+function PersonRow({ id, row, on, toggle }: { id: string; row: RowProps; on: boolean; toggle: (id: string) => void }) {
   return (
-    <li>
+    <li {...row}>
       <label>
         <PersonLabel id={id} />
         <input type="checkbox" class="sr" data-item tabIndex={-1} checked={on} onChange={() => toggle(id)} />

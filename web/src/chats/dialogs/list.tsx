@@ -52,6 +52,7 @@ import { assistants } from '../../store/assistants.ts';
 import { hasAskTab } from '../../store/features.ts';
 import { hasUnread, unreadThreads } from '../../store/tribe-activity.ts';
 import { unsentDrafts } from '../../store/unsent-drafts.ts';
+import { VirtualRows } from '../../ui/virtual-rows.tsx';
 
 const kinds = {
   all: () => true,
@@ -154,11 +155,7 @@ export function Chats() {
           {place === 'requests' && !showsResults.value && (
             <Lazy load={() => import('../groups/invitation-list.tsx')} name="Invitations" />
           )}
-          {shown.map((d) => (
-            <li key={d.conversation_id}>
-              <Row dialog={d} />
-            </li>
-          ))}
+          <ChatRows dialogs={shown} />
           {showsResults.value && (
             <Lazy load={() => import('./search-results.tsx')} name="SearchResults" props={{ above: shown }} quiet />
           )}
@@ -186,6 +183,19 @@ export function Chats() {
         <Lazy load={() => import('../../messaging/push/offer.tsx')} name="NotificationOffer" quiet />
       )}
     </section>
+  );
+}
+
+function ChatRows({ dialogs }: { dialogs: readonly Dialog[] }) {
+  const openChat = route.value.at === 'chat' ? route.value.conversation : undefined;
+  return (
+    <VirtualRows items={dialogs} keyOf={(d) => d.conversation_id!} current={openChat}>
+      {(d, row) => (
+        <li {...row}>
+          <Row dialog={d} />
+        </li>
+      )}
+    </VirtualRows>
   );
 }
 

@@ -27,6 +27,7 @@ import { applyEvent, changedMembers, mergeMembers, sortByRank } from './members.
 import { useInvalidations, usePagedQuery } from '../../store/queries.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
 import { strings } from './strings.ts';
+import { VirtualRows, type RowProps } from '../../ui/virtual-rows.tsx';
 
 const page = 50;
 
@@ -194,15 +195,17 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
             <span role="status">{t.nothingFound}</span>
           </li>
         )}
-        {people.map((m) => (
-          <MemberRow
-            key={m.user_id}
-            group={group}
-            member={m.user_id === me.value ? (group?.me ?? m) : m}
-            happens={happens}
-            renew={() => renew(m.user_id!)}
-          />
-        ))}
+        <VirtualRows items={people} keyOf={(m) => m.user_id!}>
+          {(m, row) => (
+            <MemberRow
+              row={row}
+              group={group}
+              member={m.user_id === me.value ? (group?.me ?? m) : m}
+              happens={happens}
+              renew={() => renew(m.user_id!)}
+            />
+          )}
+        </VirtualRows>
       </ul>
       {isAdmin(d) && channel && !words && whole && people.length < (d.info?.members ?? 0) && (
         <p class="small soft below">{t.notAllListed}</p>
@@ -213,6 +216,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
 }
 
 interface MemberRowProps {
+  row: RowProps;
   group: GetGroupResponse | undefined;
   member: GroupMember;
   happens: (event: Event) => void;
@@ -228,7 +232,7 @@ function MemberRow(shown: MemberRowProps) {
   const title = m.title || (m.role === 'OWNER' ? t.owner : m.role === 'ADMIN' && t.admin);
   const roles = rolesOf(group, m);
   return (
-    <li onContextMenu={items.length ? menu : undefined}>
+    <li {...shown.row} onContextMenu={items.length ? menu : undefined}>
       <button class="wide" data-item tabIndex={-1} onClick={() => void openPerson(id)}>
         <PersonAvatar id={id} size={36} presence />
         <span class="grow truncate">

@@ -26,6 +26,7 @@ import { TribeAvatar } from './common.tsx';
 import { strings } from './strings.ts';
 import { openSheet } from '../../ui/sheet.tsx';
 import { offers } from '../../store/features.ts';
+import { VirtualRows } from '../../ui/virtual-rows.tsx';
 
 const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
 export type List = keyof typeof lists;
@@ -104,11 +105,13 @@ export function Home({ at }: { at?: string }) {
         </nav>
         {tribes.value.length ? (
           <ul class="dialogs" {...rovingTabIndex}>
-            {tribes.value.map((d) => (
-              <li key={d.conversation_id}>
-                <Row dialog={d} />
-              </li>
-            ))}
+            <VirtualRows items={tribes.value} keyOf={(d) => d.conversation_id!}>
+              {(d, row) => (
+                <li {...row}>
+                  <Row dialog={d} />
+                </li>
+              )}
+            </VirtualRows>
           </ul>
         ) : (
           <>

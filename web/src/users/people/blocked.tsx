@@ -9,6 +9,7 @@ import { nameOf, person } from '../../store/state.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
 import { blocked } from '../../store/blocked.ts';
 import { strings } from './strings.ts';
+import { VirtualRows } from '../../ui/virtual-rows.tsx';
 
 const block = (ids: readonly string[]) => {
   for (const user_id of ids) void blocked.mutate('Privacy.Block', { user_id }).catch(() => {});
@@ -42,20 +43,22 @@ export const BlockedUsers = () => (
           {strings.blockSomebody}
         </button>
       </li>
-      {blocked.value.map((b) => (
-        <li key={b.user_id}>
-          <PersonAvatar id={b.user_id!} size={36} />
-          <span class="grow truncate">
-            <b dir="auto">{nameOf(person(b.user_id!))}</b>
-            <br />
-            <span class="small soft">{strings.since(formatShortTime(b.at!))}</span>
-          </span>
-          <button class="button little" data-item onClick={() => unblock(b.user_id!)}>
-            {t.unblock}
-            <span class="sr"> {nameOf(person(b.user_id!))}</span>
-          </button>
-        </li>
-      ))}
+      <VirtualRows items={blocked.value} keyOf={(b) => b.user_id!}>
+        {(b, row) => (
+          <li {...row}>
+            <PersonAvatar id={b.user_id!} size={36} />
+            <span class="grow truncate">
+              <b dir="auto">{nameOf(person(b.user_id!))}</b>
+              <br />
+              <span class="small soft">{strings.since(formatShortTime(b.at!))}</span>
+            </span>
+            <button class="button little" data-item onClick={() => unblock(b.user_id!)}>
+              {t.unblock}
+              <span class="sr"> {nameOf(person(b.user_id!))}</span>
+            </button>
+          </li>
+        )}
+      </VirtualRows>
       {!blocked.value.length && <li class="soft">{strings.nobodyBlocked}</li>}
     </ul>
   </Sheet>

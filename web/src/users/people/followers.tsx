@@ -16,6 +16,7 @@ import { recordAccepted } from '../../store/requesters.ts';
 import { openOwnPage, followRequests } from '../../store/follows.ts';
 import { strings } from './strings.ts';
 import { usePagedQuery } from '../../store/queries.ts';
+import { VirtualRows, type RowProps } from '../../ui/virtual-rows.tsx';
 
 type ListKind = 'Followers' | 'Followed';
 
@@ -74,16 +75,18 @@ const listing = (user_id: string, which: ListKind) => () => {
     >
       <div class="scroll">
         <ul class="rows people" onKeyDown={moveFocus}>
-          {shown.map((id) => (
-            <PersonRow key={id} id={id}>
-              {own && which === 'Followers' && (
-                <button class="button little" onClick={() => remove(id)}>
-                  {strings.removeFollower}
-                  <span class="sr"> {nameOf(person(id))}</span>
-                </button>
-              )}
-            </PersonRow>
-          ))}
+          <VirtualRows items={shown} keyOf={(id) => id}>
+            {(id, row) => (
+              <PersonRow row={row} id={id}>
+                {own && which === 'Followers' && (
+                  <button class="button little" onClick={() => remove(id)}>
+                    {strings.removeFollower}
+                    <span class="sr"> {nameOf(person(id))}</span>
+                  </button>
+                )}
+              </PersonRow>
+            )}
+          </VirtualRows>
           {whole && !shown.length && <li class="soft">{strings.nobodyHere}</li>}
         </ul>
         <div ref={end} />
@@ -92,8 +95,8 @@ const listing = (user_id: string, which: ListKind) => () => {
   );
 };
 
-const PersonRow = ({ id, children }: { id: string; children?: preact.ComponentChildren }) => (
-  <li>
+const PersonRow = ({ id, row, children }: { id: string; row?: RowProps; children?: preact.ComponentChildren }) => (
+  <li {...row}>
     <button class="wide" data-item onClick={() => void openPerson(id)}>
       <PersonAvatar id={id} size={36} />
       <b class="grow truncate" dir="auto">

@@ -33,6 +33,7 @@ import { TagChips } from './tags.tsx';
 import { PersonActions } from './actions.tsx';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
+import { VirtualRows } from '../../ui/virtual-rows.tsx';
 
 const kinds = {
   all: () => true,
@@ -193,25 +194,29 @@ function List({ who }: { who: string }) {
       )}
       {inRequests || shown.length ? (
         <ul class="dialogs scroll" ref={list} {...rovingTabIndex}>
-          {inRequests
-            ? requests.map((r) => (
-                <li key={r.user_id}>
-                  <Row
-                    person={person(r.user_id!)}
-                    here={r.user_id === who}
-                    description={r.text || strings.wantsFriend('')}
-                  />
-                </li>
-              ))
-            : shown.map((p) => (
-                <li key={p.user_id}>
+          {inRequests ? (
+            requests.map((r) => (
+              <li key={r.user_id}>
+                <Row
+                  person={person(r.user_id!)}
+                  here={r.user_id === who}
+                  description={r.text || strings.wantsFriend('')}
+                />
+              </li>
+            ))
+          ) : (
+            <VirtualRows items={shown} keyOf={(p) => p.user_id} current={who}>
+              {(p, row) => (
+                <li {...row}>
                   <Row
                     person={p}
                     here={p.user_id === who}
                     description={newcomers.value.has(p.user_id) ? strings.hasJoined : undefined}
                   />
                 </li>
-              ))}
+              )}
+            </VirtualRows>
+          )}
           {inRequests && toFollow > 0 && (
             <li>
               <button
