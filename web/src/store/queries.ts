@@ -1,10 +1,9 @@
 // Hooks that fetch content and refetch it when an event makes it stale. The content is never stored
 // on the device, because the server checks access on every read.
 
-import { find, fromPage, type Message } from '@kith/sdk/log';
 import { computed, effect, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { call, connected, type KithError } from '../api/socket.ts';
+import { connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import { subscribePresence } from './presence.ts';
 import type { OutboxItem } from './outbox.ts';
@@ -33,16 +32,6 @@ export function useInvalidations(conversation: number): number {
   });
   return count.value;
 }
-
-/** fetchMessage returns a message's current version, or undefined if it was deleted. */
-export async function fetchMessage(conversation_id: number, seq: number): Promise<Message | undefined> {
-  const message = await fetchMessageOrPlaceholder(conversation_id, seq);
-  return message?.body.revoked ? undefined : message;
-}
-
-/** fetchMessageOrPlaceholder is like fetchMessage, but also returns a message that was deleted for everyone. */
-export const fetchMessageOrPlaceholder = async (conversation_id: number, seq: number): Promise<Message | undefined> =>
-  find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq);
 
 /**
  * useNewPosts calls `listener` for each event that may be a new post in a conversation matching `among`.

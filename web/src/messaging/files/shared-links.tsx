@@ -7,8 +7,8 @@ import { hostOf, isSafeUrl, spansOf, type Span } from '@kith/sdk/rich-text/spans
 import { truncate } from '../../components/text/preview.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { textOf } from '../../store/message-content.ts';
-import { fetchMessage } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';
+import { fetchMessage } from '../../store/fetch-message.ts';
 
 /** The search returns only excerpts, so each result costs another request. */
 const searchPageSize = 20;

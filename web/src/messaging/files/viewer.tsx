@@ -13,7 +13,7 @@ import { closeSheet, showModal, openOverSheet, openSheet } from '../../ui/sheet.
 import { navigate, toChat } from '../../route.ts';
 import type { Message } from '@kith/sdk/log';
 import { dialog, nameOf, person } from '../../store/state.ts';
-import { fetchMessage, useInvalidations } from '../../store/queries.ts';
+import { useInvalidations } from '../../store/queries.ts';
 import { onEvent } from '../../store/sync.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
 import { maskSpoilers } from '@kith/sdk/rich-text/spans';
@@ -34,6 +34,7 @@ import { FileErrorLabel, useObjectUrl, useBlur } from './common.tsx';
 import { earlier, later, slidesOf, type Slide } from './slides.ts';
 import { strings } from './strings.ts';
 import { useZoom } from './zoom.ts';
+import { fetchMessage } from '../../store/fetch-message.ts';
 
 export const view = (conversation: number, message: Message, index: number) =>
   openSheet(() => (

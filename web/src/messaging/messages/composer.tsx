@@ -13,7 +13,6 @@ import { applyEvent, find, isMessage, lastSeq, type Message } from '@kith/sdk/lo
 import { enqueue } from '../../store/outbox.ts';
 import { dialog, log, me } from '../../store/state.ts';
 import { throttled } from '../../api/throttle.ts';
-import { fetchMessage } from '../../store/queries.ts';
 import { onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
 import { useFileDrop, useRestoredFiles } from '../../components/file-picker.ts';
@@ -47,6 +46,7 @@ import { useStoredEdit } from './stored-edit.ts';
 import { stillEditable } from '../../store/message-limits.ts';
 import { isPoll } from './polls.ts';
 import { isThread } from '../../store/threads.ts';
+import { fetchMessage } from '../../store/fetch-message.ts';
 
 interface ComposerState extends RichText {
   answers?: Message;

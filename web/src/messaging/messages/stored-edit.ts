@@ -8,8 +8,8 @@ import { useDraft } from '../../components/form-drafts.ts';
 import type { RichText } from '../../components/text/entities.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { autoDelete } from '../../store/outbox.ts';
-import { fetchMessage } from '../../store/queries.ts';
 import { log } from '../../store/state.ts';
+import { fetchMessage } from '../../store/fetch-message.ts';
 
 type Edit = RichText & { edits?: Message; epoch?: string };
 type StoredEdit = RichText & { seq: number; epoch?: string };

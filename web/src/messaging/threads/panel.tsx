@@ -11,7 +11,7 @@ import { discardThreadDraft, saveThreadDraft, threadDraft } from '../../store/dr
 import { isEncrypted } from '../../store/encrypted.ts';
 import { discard, lastError, pending } from '../../store/outbox.ts';
 import { may } from '../../store/permissions.ts';
-import { affectsVisibility, fetchMessageOrPlaceholder, useQuery } from '../../store/queries.ts';
+import { affectsVisibility, useQuery } from '../../store/queries.ts';
 import { dialogs } from '../../store/state.ts';
 import { openThread, threadDialog, threads } from '../../store/threads.ts';
 import { titleOf } from '../../store/titles.ts';
@@ -27,6 +27,7 @@ import { strings } from './strings.ts';
 import { requeue } from '../../components/unsend.ts';
 import { offerUndo } from '../../ui/undo.tsx';
 import { UnsentText } from '../../components/unsent-text.tsx';
+import { fetchMessageOrPlaceholder } from '../../store/fetch-message.ts';
 import './threads.css';
 
 interface Props {
