@@ -67,8 +67,9 @@ browserTest('the send key can be Ctrl+Enter, and times follow the browser’s lo
 
 browserTest('a long chat list draws few rows, and keeps its keys and its place', async (fixture) => {
   const count = 100;
-  const ann = await fixture.person('Ann');
-  await fixture.manyChats(ann, count);
+  const owner = await fixture.apiUser('Ann');
+  await fixture.manyChats(owner, count);
+  const ann = await fixture.device(owner, 'laptop'); // It opens afterwards, so that no new message reorders the list.
   const { page } = ann;
   const row = (position) => ann.chats.locator(`li[aria-posinset="${position}"][aria-setsize="${count}"] a`);
   const focusedPosition = () => page.evaluate(() => Number(document.activeElement.closest('li')?.ariaPosInSet));
