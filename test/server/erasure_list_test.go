@@ -214,7 +214,7 @@ func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
 			people++
 		}
 	}
-	s.corruptBlock(t)
+	s.corruptBlock(t, 0.25) // The first shard fills about half of the store, and the name index the rest.
 	must(t, os.MkdirAll(s.BackupDir, 0o700))
 	must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), list, 0o600))
 	if len(startServer(t, s.Dir).DB.Damaged()) == 0 {

@@ -36,12 +36,12 @@ func corruptDataDir(t *testing.T) (dir string, bad, good json.Number) {
 		s.SendText(t, "ann", bad, base64.StdEncoding.EncodeToString(text))
 	}
 	s.SendText(t, "bob", good, "hello")
-	s.corruptBlock(t)
+	s.corruptBlock(t, 0.5)
 	return dir, bad, good
 }
 
-// corruptBlock stops a server, and damages a block in the middle of its store.
-func (s *testServer) corruptBlock(t *testing.T) {
+// corruptBlock stops a server, and damages one block of its store. The position is a fraction of the store's size.
+func (s *testServer) corruptBlock(t *testing.T, position float64) {
 	t.Helper()
 	s.Close(t)
 	startServer(t, s.Dir).Close(t) // A restart flushes the write-ahead log to an SSTable.
@@ -57,7 +57,7 @@ func (s *testServer) corruptBlock(t *testing.T) {
 			name = table
 		}
 	}
-	largest[len(largest)/2] ^= 1
+	largest[int(position*float64(len(largest)))] ^= 1
 	must(t, os.WriteFile(name, largest, 0o600))
 }
 
