@@ -1,6 +1,6 @@
 // Helpers for tests of end-to-end encryption, which the shared server has turned off.
 
-import { until } from './fixture.mjs';
+import { inTime, until } from './fixture.mjs';
 import { Server } from './server.mjs';
 
 export const encryptionSettings = [
@@ -19,7 +19,7 @@ const engineName = ({ id, device }) => `kith/demo/${id}/encryption/${device}`;
 
 /** engine calls a method of a user's encryption engine, as another tab would. It throws the failure's reason. */
 export async function engine(person, method, ...args) {
-  const { value, failure } = await person.page.evaluate(
+  const result = person.page.evaluate(
     ([name, method, args]) =>
       new Promise((resolve) => {
         const channel = new BroadcastChannel(name);
@@ -34,6 +34,7 @@ export async function engine(person, method, ...args) {
       }),
     [engineName(person), method, args],
   );
+  const { value, failure } = await inTime(result, `${person.name}'s engine.${method}`);
   if (failure) throw new Error(failure.reason || failure.code);
   return value;
 }

@@ -390,12 +390,13 @@ class Person {
 
   /** installWorker installs the service worker, and waits until the page can start offline. */
   async installWorker() {
-    await this.page.evaluate(async () => {
+    const installed = this.page.evaluate(async () => {
       dispatchEvent(new Event('install-worker'));
       const { serviceWorker } = navigator;
       if (!serviceWorker.controller)
         await new Promise((resolve) => serviceWorker.addEventListener('controllerchange', resolve));
     });
+    await inTime(installed, `installing ${this.name}'s service worker`);
   }
 
   /** goesOffline cuts the network, and waits for the offline banner. */
@@ -409,6 +410,13 @@ class Person {
   async reads(pattern) {
     return (await this.log.innerText()).match(pattern) ?? [];
   }
+}
+
+/** inTime fails, with the caller's stack, if `work` hangs. By default, it outlasts the waits inside `work`. */
+export function inTime(work, what, ms = 3 * defaultTimeout) {
+  const { promise, reject } = Promise.withResolvers();
+  const timer = setTimeout(reject, ms, new Error(`${what} did not finish in ${ms} ms`));
+  return Promise.race([work, promise]).finally(() => clearTimeout(timer));
 }
 
 /**

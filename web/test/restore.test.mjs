@@ -37,6 +37,7 @@ browserTest('restore: a user signs in again, and the device has lost nothing', a
   }
   const browser = await fixture.signedOutDevice(ann);
   const { page } = browser;
+  await page.route('**/features.json*', () => {}, { times: 1 }); // The socket connects before the features have loaded.
   await signsIn(browser, 'ann_lee');
   browser.device = await deviceOf(browser);
   for (const person of [browser, bob]) await deviceIs(person, 'ready');

@@ -22,5 +22,5 @@ export function startEncryption() {
     }
   };
   const stop = onEvent(({ type }) => type === 'Connected' && check());
-  if (hasEngineStore()) void load();
+  if (hasEngineStore() || connected.value) void check(); // The socket can connect while the features load.
 }
