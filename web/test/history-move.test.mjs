@@ -33,7 +33,7 @@ async function exchangeFiles(ann, bob, dir) {
 
 async function storesAllFiles(person) {
   await navigates(person, '#/settings/storage');
-  await person.sees(/^5 files/); // The video has a poster.
+  await person.sees(/^5 files ·/); // The video has a poster. Only stored files have a size.
 }
 
 /** scannedCode decodes the QR code on a screen. */

@@ -5,6 +5,7 @@ import { signal, type Signal } from '@preact/signals';
 import { useLayoutEffect } from 'preact/hooks';
 import { isExpired, type Message } from '@kith/sdk/log';
 import type { FilePlace } from '@kith/sdk/types';
+import { state as encryption } from '../../store/encryption.ts';
 import { hasPlayed } from '../../store/playback.ts';
 import { serverNow } from '../../store/time.ts';
 import { pauseOthers } from './common.tsx';
@@ -169,4 +170,12 @@ function follow(track: Track, audio: HTMLAudioElement, signal: AbortSignal) {
 
 onFileGone((isGone) => {
   if (loaded.value && isGone(loaded.value.track.place)) stop();
+});
+
+// A transfer or a backup can bring a file that the server no longer has.
+encryption.storedFiles.subscribe((refs) => {
+  for (const [key, { progress }] of states) {
+    const { ref }: FilePlace = JSON.parse(key);
+    if (ref && refs.includes(ref)) progress.value = { ...progress.peek(), error: undefined };
+  }
 });

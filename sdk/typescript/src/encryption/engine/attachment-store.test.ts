@@ -30,3 +30,13 @@ test('an incomplete file is invisible, and deleting a file leaves the others', a
   expect(await store.partialSize('a')).toBe(0);
   expect(isSlice(await store.read('ab'), 0, 3)).toBe(true);
 });
+
+test('discarding a failed download spares a file that was completed meanwhile', async () => {
+  const store = new AttachmentStore(randomId());
+  await store.writePartial('failed', 0, file.subarray(0, chunkBytes));
+  await store.write('restored', file);
+  await store.deletePartial('failed');
+  await store.deletePartial('restored');
+  expect(await store.partialSize('failed')).toBe(0);
+  expect(isSlice(await store.read('restored'), 0, file.length)).toBe(true);
+});

@@ -122,6 +122,14 @@ export class AttachmentStore {
     });
   }
 
+  /** deletePartial deletes a file unless it is complete. */
+  deletePartial(ref: string): Promise<void> {
+    return this.#write((tx) => {
+      const complete = tx.objectStore('files').count(ref);
+      complete.onsuccess = () => complete.result || tx.objectStore('chunks').delete(chunksOf(ref));
+    });
+  }
+
   /** releaseReserve makes room for messages. No file can be written until there is room for the reserve again. */
   releaseReserve(): Promise<void> {
     return this.#write((tx) => tx.objectStore('reserve').delete(0));

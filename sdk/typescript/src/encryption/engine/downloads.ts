@@ -69,8 +69,8 @@ async function download(ctx: Context, ref: string, key: FileKey) {
       await write(ctx, ref, key, offset, data, isLast);
     }
   } catch (error) {
+    if (isFinal(error) || hasReason(error, 'storage_full')) await ctx.attachments.deletePartial(ref);
     if (await ctx.attachments.has(ref)) return; // It has come from a backup meanwhile.
-    if (isFinal(error) || hasReason(error, 'storage_full')) await ctx.attachments.delete(ref);
     throw error;
   }
 }
@@ -82,7 +82,7 @@ async function hashOf(ctx: Context, ref: string, stored: number, last: Uint8Arra
     const chunk = await ctx.attachments.readPartial(ref, at, at + chunkBytes);
     if (chunk) hash.update(chunk);
     else {
-      await ctx.attachments.delete(ref); // The user has freed space during the download.
+      await ctx.attachments.deletePartial(ref); // The user has freed space during the download.
       throw new EngineError('offline');
     }
   }
