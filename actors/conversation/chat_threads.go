@@ -87,6 +87,10 @@ func ChatThreadAccess(v *entity.View, userID string, seq uint64) *pb.PostAccessR
 		access.CommentError = entity.Public(RequireRight(v, me, required)).Proto()
 	}
 	rights := all & threadRights
+	// A channel's readers see different comments, and a bot would not be told of the votes.
+	if info.Type == pb.Conversation_GROUP && !entity.IsBot(userID) {
+		rights |= all & NewRights(pb.Right_SEND_POLLS)
+	}
 	if RequireCommenter(access) == nil {
 		rights |= NewRights(pb.Right_SEND)
 	}

@@ -249,6 +249,102 @@ func (x *BlockedUsersResponse) GetUsers() []uint64 {
 	return nil
 }
 
+type ThreadAudienceRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The thread's root.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ThreadAudienceRequest) Reset() {
+	*x = ThreadAudienceRequest{}
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ThreadAudienceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ThreadAudienceRequest) ProtoMessage() {}
+
+func (x *ThreadAudienceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ThreadAudienceRequest.ProtoReflect.Descriptor instead.
+func (*ThreadAudienceRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ThreadAudienceRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ThreadAudienceRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type ThreadAudienceResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Users         []uint64               `protobuf:"varint,1,rep,packed,name=users,proto3" json:"users,omitempty"` // User numbers.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ThreadAudienceResponse) Reset() {
+	*x = ThreadAudienceResponse{}
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ThreadAudienceResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ThreadAudienceResponse) ProtoMessage() {}
+
+func (x *ThreadAudienceResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ThreadAudienceResponse.ProtoReflect.Descriptor instead.
+func (*ThreadAudienceResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ThreadAudienceResponse) GetUsers() []uint64 {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
 // Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
 // it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
 // arrive up to 2 seconds late.
@@ -261,7 +357,7 @@ type Typed struct {
 
 func (x *Typed) Reset() {
 	*x = Typed{}
-	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +369,7 @@ func (x *Typed) String() string {
 func (*Typed) ProtoMessage() {}
 
 func (x *Typed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +382,7 @@ func (x *Typed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typed.ProtoReflect.Descriptor instead.
 func (*Typed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Typed) GetActivity() Activity {
@@ -309,6 +405,11 @@ const file_actors_feature_messaging_typing_typing_proto_rawDesc = "" +
 	"\fTypeResponse\"\x15\n" +
 	"\x13BlockedUsersRequest\",\n" +
 	"\x14BlockedUsersResponse\x12\x14\n" +
+	"\x05users\x18\x01 \x03(\x04R\x05users\"R\n" +
+	"\x15ThreadAudienceRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\".\n" +
+	"\x16ThreadAudienceResponse\x12\x14\n" +
 	"\x05users\x18\x01 \x03(\x04R\x05users\"C\n" +
 	"\x05Typed\x12-\n" +
 	"\bactivity\x18\x01 \x01(\x0e2\x11.kith.v1.ActivityR\bactivity:\v\x92\xb5\x18\a\b\xa0\x01\x10\x03\x18\x01*R\n" +
@@ -316,10 +417,11 @@ const file_actors_feature_messaging_typing_typing_proto_rawDesc = "" +
 	"\x14ACTIVITY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tRECORDING\x10\x01\x12\r\n" +
 	"\tUPLOADING\x10\x02\x12\x0e\n" +
-	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xbf\x01\n" +
+	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xb2\x02\n" +
 	"\x06Typing\x12Y\n" +
 	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\xc0\x01\x01\x98\x02\x02\x12Z\n" +
-	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
+	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12q\n" +
+	"\x0eThreadAudience\x12\x1e.kith.v1.ThreadAudienceRequest\x1a\x1f.kith.v1.ThreadAudienceResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messaging_typing_typing_proto_rawDescOnce sync.Once
@@ -334,24 +436,28 @@ func file_actors_feature_messaging_typing_typing_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messaging_typing_typing_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_messaging_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_feature_messaging_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_actors_feature_messaging_typing_typing_proto_goTypes = []any{
-	(Activity)(0),                // 0: kith.v1.Activity
-	(*TypeRequest)(nil),          // 1: kith.v1.TypeRequest
-	(*TypeResponse)(nil),         // 2: kith.v1.TypeResponse
-	(*BlockedUsersRequest)(nil),  // 3: kith.v1.BlockedUsersRequest
-	(*BlockedUsersResponse)(nil), // 4: kith.v1.BlockedUsersResponse
-	(*Typed)(nil),                // 5: kith.v1.Typed
+	(Activity)(0),                  // 0: kith.v1.Activity
+	(*TypeRequest)(nil),            // 1: kith.v1.TypeRequest
+	(*TypeResponse)(nil),           // 2: kith.v1.TypeResponse
+	(*BlockedUsersRequest)(nil),    // 3: kith.v1.BlockedUsersRequest
+	(*BlockedUsersResponse)(nil),   // 4: kith.v1.BlockedUsersResponse
+	(*ThreadAudienceRequest)(nil),  // 5: kith.v1.ThreadAudienceRequest
+	(*ThreadAudienceResponse)(nil), // 6: kith.v1.ThreadAudienceResponse
+	(*Typed)(nil),                  // 7: kith.v1.Typed
 }
 var file_actors_feature_messaging_typing_typing_proto_depIdxs = []int32{
 	0, // 0: kith.v1.TypeRequest.activity:type_name -> kith.v1.Activity
 	0, // 1: kith.v1.Typed.activity:type_name -> kith.v1.Activity
 	1, // 2: kith.v1.Typing.Type:input_type -> kith.v1.TypeRequest
 	3, // 3: kith.v1.Typing.BlockedUsers:input_type -> kith.v1.BlockedUsersRequest
-	2, // 4: kith.v1.Typing.Type:output_type -> kith.v1.TypeResponse
-	4, // 5: kith.v1.Typing.BlockedUsers:output_type -> kith.v1.BlockedUsersResponse
-	4, // [4:6] is the sub-list for method output_type
-	2, // [2:4] is the sub-list for method input_type
+	5, // 4: kith.v1.Typing.ThreadAudience:input_type -> kith.v1.ThreadAudienceRequest
+	2, // 5: kith.v1.Typing.Type:output_type -> kith.v1.TypeResponse
+	4, // 6: kith.v1.Typing.BlockedUsers:output_type -> kith.v1.BlockedUsersResponse
+	6, // 7: kith.v1.Typing.ThreadAudience:output_type -> kith.v1.ThreadAudienceResponse
+	5, // [5:8] is the sub-list for method output_type
+	2, // [2:5] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
 	2, // [2:2] is the sub-list for extension extendee
 	0, // [0:2] is the sub-list for field type_name
@@ -369,7 +475,7 @@ func file_actors_feature_messaging_typing_typing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_typing_typing_proto_rawDesc), len(file_actors_feature_messaging_typing_typing_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2183,8 +2183,9 @@ var TimersScheduled = Method[ScheduledRequest, ScheduledResponse]{MethodInfo{Nam
 // TypingType sends the caller's current activity to the other members as a Typed signal. Repeat it every few
 // seconds while the activity continues. The caller needs the SEND right.
 //
-// The call has no effect in channels, pages, tribes and threads, in groups larger than
-// `max_typing_members`, in discreet mode, or before the caller accepts a message request.
+// In a group's thread, the signal has the thread's channel. The call has no effect in channels, pages, tribes
+// and their comments, in groups larger than `max_typing_members`, in discreet mode, or before the caller
+// accepts a message request.
 var TypingType = Method[TypeRequest, TypeResponse]{MethodInfo{Name: "Typing.Type"}}
 
 // AuditList returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries

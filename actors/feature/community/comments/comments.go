@@ -34,6 +34,8 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.After(onMessageSent),
 	entity.After(onMessageEdited),
 	entity.After(onReacted),
+	entity.After(onPollVoted),
+	entity.After(onPollClosed),
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.Command(deleted),
@@ -243,6 +245,15 @@ func onReacted(tx *entity.Tx, change *pb.Reacted) error {
 	}
 	return nil
 }
+
+func onPollVoted(tx *entity.Tx, _ *pb.PollVoted) error {
+	if conversation.IsChatThread(tx) {
+		changed(tx, threads.Edit(tx))
+	}
+	return nil
+}
+
+func onPollClosed(tx *entity.Tx, _ *pb.PollClosed) error { return onPollVoted(tx, nil) }
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if conversation.MayHaveThreads(tx) {

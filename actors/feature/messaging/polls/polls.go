@@ -137,6 +137,19 @@ func text(req *pb.CreatePollRequest) *pb.Content {
 // timer returns the key of the timer that closes a poll.
 func timer(seq uint64) entity.Key { return pb.PollKey{Seq: seq}.AppendTo(nil) }
 
+// requireMember is like conversation.RequireMember, but also accepts the members of a thread's group. Their number is
+// 0 until they have taken part in the thread.
+func requireMember(v entity.Viewer) (*pb.Member, error) {
+	if !conversation.IsGroupThread(v) {
+		return conversation.RequireMember(v)
+	}
+	me, err := conversation.RequireReader(v)
+	if err != nil || me.Role == pb.Role_ROLE_UNSPECIFIED {
+		return nil, conversation.ErrThreadNotFound
+	}
+	return me, nil
+}
+
 // find returns the poll of a message that the caller may see.
 func find(v entity.Viewer, seq uint64) (*entity.Event, *pb.Poll, error) {
 	message, _, err := conversation.Message(v, seq)
@@ -152,9 +165,9 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, *pb.Poll, error) {
 
 // vote emits an anonymous event for every poll. Clients get the voters of non-anonymous polls from Voters.
 func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) {
-	me, err := conversation.RequireMember(tx)
+	me, err := requireMember(tx)
 	if err == nil && len(req.Options) > 0 { // Retracting a vote requires no right.
-		err = conversation.RequireRight(tx, me, pb.Right_REACT)
+		me, err = conversation.Require(tx, pb.Right_REACT)
 	}
 	if err != nil {
 		return nil, err
@@ -241,7 +254,7 @@ func isClosed(poll *pb.Poll, r *pb.PollResult, now time.Time) bool {
 }
 
 func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, error) {
-	me, err := conversation.RequireMember(tx)
+	me, err := requireMember(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -255,6 +268,11 @@ func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, e
 	tally := tallies.Edit(tx, pb.PollTallyKey{Seq: req.Seq})
 	if tally.Result.Closed {
 		return &pb.ClosePollResponse{}, nil
+	}
+	if conversation.IsThread(tx) && me.Number == 0 && !tx.Caller().IsTenant() { // The event needs its author's row.
+		if _, err := conversation.AddParticipant(tx, me.UserId); err != nil {
+			return nil, err
+		}
 	}
 	if poll.ClosesAt != 0 {
 		tx.CancelTimer(timer(req.Seq), &pb.PollTimeOutRequest{})

@@ -69,7 +69,7 @@ func show(v *entity.View, me *pb.Member, scope entity.ReadScope, seq uint64, pol
 
 // voters pages by member number, which is the order in which members first joined.
 func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, error) {
-	me, err := conversation.RequireMember(v)
+	me, err := requireMember(v)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,8 @@
 package typing
 
 import (
+	"slices"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -13,6 +15,7 @@ import (
 var Feature = entity.Feature{Name: "typing", Parts: []entity.Part{
 	entity.Command(typed),
 	entity.Query(blockedUsers),
+	entity.Query(threadAudience),
 }}
 
 var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[int]{Unit: "members", Min: 0, Max: 500,
@@ -27,8 +30,10 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	if pb.Activity_name[int32(req.Activity)] == "" {
 		return nil, entity.ErrFieldInvalid.With("activity", "must be ACTIVITY_UNSPECIFIED, RECORDING, UPLOADING or IDLE")
 	}
-	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.HasPerReaderVisibility(tx) ||
-		conversation.HasPendingRequest(tx, me) || conversation.Discreet(tx, me) {
+	if conversation.IsGroupThread(tx) {
+		return &pb.TypeResponse{}, signalInThread(tx, &pb.Typed{Activity: req.Activity})
+	}
+	if !showsTyping(&tx.View, me) {
 		return &pb.TypeResponse{}, nil
 	}
 	var blocked *pb.BlockedUsersResponse
@@ -39,6 +44,51 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	}
 	conversation.SignalNonDiscreet(tx, &pb.Typed{Activity: req.Activity}, blocked.GetUsers())
 	return &pb.TypeResponse{}, nil
+}
+
+// showsTyping reports whether other members may see that me is typing.
+func showsTyping(v *entity.View, me *pb.Member) bool {
+	return int(conversation.Of(v).Members) <= maxTypingMembers.Of(v) && !conversation.HidesMembers(v) &&
+		!conversation.HasPerReaderVisibility(v) && !conversation.HasPendingRequest(v, me) && !conversation.Discreet(v, me)
+}
+
+// signalInThread sends a typing indicator by the rules of the thread's group. A signal to all subscribers would also
+// reach blocked users and discreet members.
+func signalInThread(tx *entity.Tx, signal *pb.Typed) error {
+	info := conversation.Of(tx)
+	audience := entity.AskOptional[*pb.ThreadAudienceResponse](tx, &pb.ThreadAudienceRequest{ConversationId: info.ParentId, Seq: info.Post})
+	if len(audience.GetUsers()) == 0 {
+		return nil
+	}
+	blocked, err := entity.Ask[*pb.BlockedUsersResponse](tx, &pb.BlockedUsersRequest{})
+	if err != nil {
+		return err
+	}
+	users := slices.DeleteFunc(slices.Clone(audience.Users), func(number uint64) bool {
+		_, isBlocked := slices.BinarySearch(blocked.Users, number)
+		return isBlocked
+	})
+	tx.SignalTo(users, signal)
+	return nil
+}
+
+// threadAudience runs on the group.
+func threadAudience(v *entity.View, req *pb.ThreadAudienceRequest) (*pb.ThreadAudienceResponse, error) {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ThreadAudienceResponse{}
+	if !showsTyping(v, me) {
+		return resp, nil
+	}
+	for key := range conversation.CurrentMembers.Scan(v, nil) {
+		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
+		if req.Seq >= conversation.FirstThreadRoot(m) && !conversation.Discreet(v, m) {
+			resp.Users = append(resp.Users, key.User)
+		}
+	}
+	return resp, nil
 }
 
 // blockedUsers runs on the typing user's entity.

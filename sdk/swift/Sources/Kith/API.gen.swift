@@ -699,8 +699,9 @@ extension API {
         /// Typing.Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few
         /// seconds while the activity continues. The caller needs the SEND right.
         ///
-        /// The call has no effect in channels, pages, tribes and threads, in groups larger than
-        /// `max_typing_members`, in discreet mode, or before the caller accepts a message request.
+        /// In a group's thread, the signal has the thread's channel. The call has no effect in channels, pages, tribes
+        /// and their comments, in groups larger than `max_typing_members`, in discreet mode, or before the caller
+        /// accepts a message request.
         public static var type: APIMethod<TypeRequest, TypeResponse> { APIMethod("Typing.Type") }
     }
 
@@ -12526,7 +12527,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "1fcbb7c91373fd6d"
+    static let schemaVersion = "fa1caa651802433d"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

@@ -2385,7 +2385,7 @@ public final class Api {
   public static final class Typing {
     private Typing() {}
 
-    /** Typing.Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few seconds while the activity continues. The caller needs the SEND right. <p>The call has no effect in channels, pages, tribes and threads, in groups larger than `max_typing_members`, in discreet mode, or before the caller accepts a message request. */
+    /** Typing.Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few seconds while the activity continues. The caller needs the SEND right. <p>In a group's thread, the signal has the thread's channel. The call has no effect in channels, pages, tribes and their comments, in groups larger than `max_typing_members`, in discreet mode, or before the caller accepts a message request. */
     public static Method<TypeRequest, TypeResponse> type() {
       return new Method<>("Typing.Type", TypeRequest.getDefaultInstance(), TypeResponse.getDefaultInstance(), 0, 2, 1);
     }
