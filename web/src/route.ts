@@ -30,7 +30,7 @@ const read = (): Route => {
   const [at, a, b, c, d] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
   if (at === 'c' && conversation && Number(b) && (c === 'thread' || c === 'comment'))
-    return { at: 'chat', conversation, thread: Number(b), reply: Number(d) || undefined };
+    return { at: 'chat', conversation, thread: Number(b), reply: Number(d) || undefined, files: d === 'files' };
   if (at === 'c' && conversation)
     return {
       at: 'chat',
@@ -74,6 +74,7 @@ addEventListener('click', (e) => {
 /** toChat returns the URL of a conversation, or of a message or panel in it. The conversation can be an opened thread. */
 export function toChat(conversation: number, further?: number | 'details' | 'files' | 'threads' | 'room'): string {
   const root = threads.rootOf(conversation);
+  if (root && further === 'files') return `${toThread(root.chat, root.seq)}/files`;
   if (root) return toThread(root.chat, root.seq, Number(further));
   return `#/c/${conversation}${further ? `/${further}` : ''}`;
 }

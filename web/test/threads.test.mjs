@@ -20,6 +20,21 @@ function threadOf({ page }, name = 'Thread') {
   };
 }
 
+/** storedRow returns a row of a user's database. */
+const storedRow = ({ page, id }, key) =>
+  page.evaluate(
+    ([name, key]) =>
+      new Promise((resolve) => {
+        indexedDB.open(name).onsuccess = ({ target: { result: db } }) => {
+          db.transaction('rows').objectStore('rows').get(key).onsuccess = ({ target }) => {
+            db.close();
+            resolve(target.result);
+          };
+        };
+      }),
+    [`kith/demo/${id}`, key],
+  );
+
 const threadId = async (user, conversation_id, seq) =>
   (await user.call('Threads.Open', { conversation_id, seq })).thread.thread_id;
 
@@ -72,6 +87,58 @@ browserTest('a thread has its own replies and unread count, and keeps a draft wh
     await thread.panel.getByRole('textbox', { name: 'Your unsent text' }).inputValue(),
     'Then the noodle bar',
   );
+});
+
+browserTest('a thread has typing, polls, slow mode and shared media, and opens offline', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const club = await fixture.group('Club', bob, ann);
+  const id = await threadId(bob, club, await bob.says(club, 'Where shall we eat?'));
+  const mistake = await bob.says(id, 'Wrong chat');
+  const thread = threadOf(ann);
+  await ann.opens('Club');
+  await ann.log.getByRole('link', { name: '1 reply' }).click();
+  await thread.sees('Wrong chat');
+  await bob.call('Typing.Type', { conversation_id: id });
+  await thread.panel.getByText('Bob is typing').waitFor();
+  assert.equal(await ann.page.getByText('Bob is typing').count(), 1);
+
+  const poll = { conversation_id: id, request_id: 'poll', question: 'When?', options: ['At noon', 'At one'] };
+  const { seq } = await bob.call('Polls.Create', poll);
+  await thread.panel.getByText('At noon').click();
+  await bob.call('Polls.Vote', { conversation_id: id, request_id: 'vote', seq, options: [2] });
+  await thread.panel.getByText('2 votes').waitFor();
+
+  await bob.says(id, 'The menu: https://example.com/menu');
+  await thread.panel.getByRole('link', { name: 'Shared media' }).click();
+  await ann.page.getByRole('button', { name: 'Links' }).click();
+  await ann.page.getByRole('link', { name: /example\.com/ }).waitFor();
+  await ann.page.goBack();
+
+  await bob.call('Groups.Change', { conversation_id: club, slow_mode_seconds: 3600 });
+  await until(3600, async () => (await storedRow(ann, 'cache:dialogs'))?.[1][0]?.info.slow_mode_seconds);
+  await thread.writes('By the pier');
+  await thread.sees('By the pier');
+  await until(2, () => ann.page.getByRole('timer').count()); // The chat's composer waits too.
+  await bob.call('Groups.Change', { conversation_id: club, slow_mode_seconds: 0 });
+  await until(0, () => ann.page.getByRole('timer').count());
+
+  // A reply that is deleted while its thread is closed leaves the device.
+  await thread.panel.getByRole('link', { name: 'Close' }).click();
+  const storedLog = async () => JSON.stringify((await storedRow(ann, `cache:log:${id}`)) ?? '');
+  await until(true, async () => /Wrong chat.*By the pier/.test(await storedLog()));
+  await bob.call('Messages.Revoke', { conversation_id: id, seq: mistake });
+  await until(false, async () => (await storedLog()).includes('Wrong chat'));
+
+  await ann.goesOffline();
+  await ann.page.reload();
+  await ann.log.getByRole('link', { name: '3 replies' }).click();
+  await thread.sees('By the pier');
+  await thread.writes('Or indoors');
+  ann.link.restore();
+  await until('Or indoors', async () => {
+    const { events } = await bob.call('Messages.History', { conversation_id: id });
+    return events.at(-1).body.content?.text.text;
+  });
 });
 
 browserTest('an admin turns on comments, and a subscriber comments on a post', async (fixture) => {

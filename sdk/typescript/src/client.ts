@@ -1,4 +1,4 @@
-import { batch, computed, signal, type ReadonlySignal } from '@preact/signals-core';
+import { batch, computed, signal, untracked, type ReadonlySignal } from '@preact/signals-core';
 import { createCache, type Cache } from './cache.ts';
 import { countUnread, listChats, type Chat } from './chat.ts';
 import { codeSignedOut, createCore, revokedReasons, type Core, type Person, type SyncEvent } from './core.ts';
@@ -217,6 +217,7 @@ export class KithClient {
       rules: () => this.#startOptions.outboxRules ?? {},
       isShared: () => Boolean(this.#storage.base?.sharedName),
       onWork: flush,
+      onMessage: (chat) => this.#typingIn.delete(chat),
       isStorageOptional: options.isStorageOptional,
       maxItems: options.maxOutbox,
     });
@@ -297,10 +298,12 @@ export class KithClient {
 
   /**
    * openThread returns the ID of a message's thread, and creates the thread if necessary. Use the ID like a chat's, with
-   * `timeline`, `send`, `sendFile`, `edit`, `delete` and `react`. It needs a connection, and rejects with the reason
-   * `thread_not_found` if the message is deleted or hidden, or is not in an unencrypted group or a channel.
+   * `timeline`, `send`, `sendFile`, `edit`, `delete` and `react`. The last 20 threads also open offline. It rejects with
+   * the reason `thread_not_found` if the message is deleted or hidden, or is not in an unencrypted group or a channel.
    */
   async openThread(chatId: number, seq: number): Promise<number> {
+    const stored = untracked(() => this.#threads.storedId(chatId, seq));
+    if (stored && !this.core.connection.connected.peek()) return stored;
     const { thread } = await this.#lifecycle.whileConnected(() => this.#threads.open(chatId, seq));
     return thread!.thread_id!;
   }
@@ -320,7 +323,6 @@ export class KithClient {
     fields?: Omit<Request<'Messages.Send'>, 'conversation_id' | 'content' | 'request_id'>,
   ): Promise<string> {
     if (this.core.encrypted.has(chatId) && !this.core.hooks.fileEncryption) throw encryptionRequired();
-    this.#typingIn.delete(chatId);
     if (this.#copying.has(chatId)) await this.#copying.get(chatId);
     return this.outbox.enqueue('Messages.Send', { ...fields, conversation_id: chatId, content: toContent(content) });
   }
@@ -601,6 +603,7 @@ export class KithClient {
     for (const key of pins.keys()) this.#pins.add(key.slice(pinPrefix.length));
     if (this.#ended.peek()) return;
     sync.load(cache);
+    this.#threads.load(cache);
     if (sharedName) this.#plugins.push(this.#tabs.join(this, sharedName, this.#cache, this.#followSignOut));
     await this.#attachPlugins();
     if (this.#ended.peek()) return;

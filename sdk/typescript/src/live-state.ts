@@ -66,7 +66,7 @@ export interface LiveState {
   /** The reactions of the messages on screen. */
   readonly reactions: Pick<Core['reactions'], 'of' | 'load' | 'keepLoaded'>;
   /** The threads of groups and channels. */
-  readonly threads: Threads;
+  readonly threads: Omit<Threads, 'load'>;
 
   /** watchPerson calls `onCard` with a user's card and each update. It returns a function that stops. */
   watchPerson(

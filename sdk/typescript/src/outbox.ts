@@ -4,7 +4,14 @@ import { KithError } from './errors.ts';
 import { lastSeq } from './log.ts';
 import type { Method, Reply, Request } from './methods.ts';
 import { observable } from './observable.ts';
-import { isTargetDeleted, laneOf, mayBeSent, type EnqueueOptions, type OutboxItem } from './outbox-item.ts';
+import {
+  isTargetDeleted,
+  laneOf,
+  makesMessage,
+  mayBeSent,
+  type EnqueueOptions,
+  type OutboxItem,
+} from './outbox-item.ts';
 import type { QueuedBlobs } from './queued-blobs.ts';
 import type { Tabs } from './tabs.ts';
 import type { Command } from './types.ts';
@@ -85,6 +92,8 @@ interface OutboxOptions {
   isShared(): boolean;
   /** Called when the app wants something sent. */
   onWork(): void;
+  /** Called when the user has written a message, which ends their typing. */
+  onMessage(chat: number): void;
   isStorageOptional?: boolean;
   maxItems?: number;
 }
@@ -132,7 +141,7 @@ async function firstAttemptOf({ storage, now, serverNow }: Core, { id, at }: Out
 
 /** createOutbox returns the public outbox. */
 export function createOutbox(core: Core, outboxOptions: OutboxOptions): Outbox {
-  const { stopped, blobs, tabs, rules, isShared, onWork, maxItems = defaultMaxItems } = outboxOptions;
+  const { stopped, blobs, tabs, rules, isShared, onWork, onMessage, maxItems = defaultMaxItems } = outboxOptions;
   const queue = core.outbox;
   const storing = signal(0);
   let lastEnqueue: Promise<unknown> = Promise.resolve();
@@ -147,7 +156,11 @@ export function createOutbox(core: Core, outboxOptions: OutboxOptions): Outbox {
     if (!stopped.peek()) queue.add((stored ?? []).filter((item) => !queued.has(item.id)));
   }
 
-  const prepare = (item: OutboxItem) => rules().prepare?.(item) ?? item;
+  function prepare(item: OutboxItem): OutboxItem {
+    if (makesMessage(item)) onMessage(laneOf(item)!);
+    return rules().prepare?.(item) ?? item;
+  }
+
   const store = (item: OutboxItem) => core.storage.write([[`outbox:${item.id}`, item]]);
 
   function requireRoom() {
@@ -253,7 +266,7 @@ export async function loadOutbox({ storage, onError }: Core): Promise<OutboxItem
 export type SentMessages = ReturnType<typeof trackSentMessages>;
 
 /** trackSentMessages records what timelines need to match outbox items to their events, which have no request ID. */
-export function trackSentMessages({ connection, reactions, store, sync }: Core) {
+export function trackSentMessages({ connection, reactions, serverNow, store, sync }: Core) {
   /** Messages, edits and deletions that the server has acknowledged, but whose events have not been applied. */
   const acknowledged = signal<readonly { item: OutboxItem; chat: number; seq: number; connectionId: number }[]>([]);
   /** Outbox IDs by "chat:seq". */
@@ -276,12 +289,21 @@ export function trackSentMessages({ connection, reactions, store, sync }: Core) 
     reactions.confirm(item);
     const chat = laneOf(item)!;
     if (store.dialogs.value.get(chat)?.info?.large && !store.openChats.has(chat)) sync.scheduleSync(); // No event will arrive.
+    if (item.root && makesMessage(item)) startSlowMode(item.root.chat, reply as { at?: number });
     if (!['Messages.Send', 'Messages.Edit', 'Messages.Revoke'].includes(item.method)) return;
     const { seq } = reply as { seq?: number };
     if (!seq) return; // Nothing has changed.
     if (item.method === 'Messages.Send') ids.set(`${chat}:${seq}`, item.id);
     if (ids.size > maxRecentMessages) ids.delete(ids.keys().next().value!);
     acknowledged.value = [...acknowledged.value, { item, chat, seq, connectionId }].slice(-maxRecentMessages);
+  }
+
+  /** startSlowMode starts a group's interval after a reply in one of its threads, which share it. */
+  function startSlowMode(chat: number, { at = serverNow() }) {
+    store.updateDialog(chat, (d) => {
+      const seconds = d.info?.slow_mode_seconds;
+      return seconds ? { ...d, state: { ...d.state, slow_mode_until: at + seconds * 1000 } } : d;
+    });
   }
 
   /** awaitsHistory reports whether an open timeline has not loaded its first page. A sync omits a new chat's messages. */

@@ -61,6 +61,9 @@ export function createStore({ autosave, encrypted }: Context) {
   /** The open conversations and their detached logs. */
   const openChats = new Map<number, DetachedLog | undefined>();
 
+  /** The threads whose logs are persisted. */
+  const storedThreads = new Set<number>();
+
   /** Observers of changes to logs. `change` is undefined if the log was replaced. */
   const logObservers = new Set<(conversation: number, change?: (log: Log) => Log) => void>();
 
@@ -81,7 +84,8 @@ export function createStore({ autosave, encrypted }: Context) {
       autosave(`log:${conversation}`, () => {
         const newest = withReactions(conversation, keepNewest(fresh.value, maxStoredMessages));
         // Public chats are stored only after joining, and encrypted chats only by the engine.
-        return dialogs.peek().has(conversation) && !encrypted.has(conversation) ? newest : empty;
+        const isStored = dialogs.peek().has(conversation) || storedThreads.has(conversation);
+        return isStored && !encrypted.has(conversation) ? newest : empty;
       });
     }
     return current;
@@ -209,6 +213,7 @@ export function createStore({ autosave, encrypted }: Context) {
     logs,
     localDialogs,
     openChats,
+    storedThreads,
     logObservers,
     log,
     loadLog,

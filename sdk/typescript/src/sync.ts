@@ -661,7 +661,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     }
   }
 
-  /** trackThread is like trackConversation, for a thread of a group or channel. Its replies are not stored on the device. */
+  /** trackThread is like trackConversation, for a thread of a group or channel. */
   function trackThread(thread: number, old?: DetachedLog): () => void {
     threads.set(thread, threads.get(thread) ?? 0);
     openChats.set(thread, old);
@@ -671,7 +671,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
       stop();
       if (openChats.get(thread) !== old) return;
       openChats.delete(thread);
-      store.clearLog(thread);
+      if (store.storedThreads.has(thread)) log(thread).value = trim(thread, log(thread).value);
+      else store.clearLog(thread);
     };
   }
 

@@ -5,8 +5,9 @@ import type { Core } from './core.ts';
 import { canBeUnread } from './dialog.ts';
 import type { KithError } from './errors.ts';
 import { beginsAfter, hides, lastSeq, messagesOf } from './log.ts';
+import { createStoredThreads, type StoredThread } from './stored-threads.ts';
 import type { SyncEvent } from './sync.ts';
-import type { Events, ThreadItem } from './types.ts';
+import type { Events, RightKind, ThreadItem } from './types.ts';
 
 /** How long read markers are collected before they are sent, and how long to wait after a retryable error, in ms. */
 const [markDelay, retryAfter] = [500, 5000];
@@ -38,6 +39,11 @@ export function createThreads(core: Core) {
 
   /** The root of each thread that has been opened, by the thread's ID. */
   const roots = new Map<number, { chat: number; seq: number }>();
+
+  /** The user's rights in each thread that has been opened, by the thread's ID. */
+  const rights = signal<ReadonlyMap<number, readonly RightKind[]>>(new Map());
+
+  const stored = createStoredThreads(core);
 
   /** The read markers that the server does not have yet, by the thread's ID. */
   const pendingReads = signal<ReadonlyMap<number, number>>(new Map());
@@ -73,9 +79,45 @@ export function createThreads(core: Core) {
     const { bySeq } = stateOf(chat);
     const old = bySeq.peek();
     const next = new Map([...old].filter(([seq]) => !isRemoved(seq)));
-    for (const item of items) next.set(item.seq!, withPendingRead({ root: old.get(item.seq!)?.root, ...item }));
+    for (const item of items) {
+      next.set(item.seq!, withPendingRead({ root: old.get(item.seq!)?.root, ...item }));
+      stored.update(next.get(item.seq!)!);
+    }
     bySeq.value = next;
   }
+
+  /** remove drops the threads whose root matches, with their stored replies. */
+  function remove(chat: number, isRemoved: (seq: number) => boolean) {
+    update(chat, [], isRemoved);
+    stored.forget((thread) => thread.chat === chat && isRemoved(thread.item.seq!));
+  }
+
+  /** remember makes a thread's ID usable like a chat's. */
+  function remember(thread: StoredThread) {
+    const { chat, item } = thread;
+    roots.set(item.thread_id!, { chat, seq: item.seq! });
+    rights.value = new Map(rights.peek()).set(item.thread_id!, thread.rights);
+    update(chat, [item]);
+  }
+
+  /** load shows the threads that the cache has, and keeps it current. */
+  function load(cache: ReadonlyMap<string, unknown>) {
+    const threads = (cache.get('threads') as StoredThread[] | undefined) ?? [];
+    const unsent = threads.filter((thread) => thread.pendingRead);
+    pendingReads.value = new Map(unsent.map((thread) => [thread.item.thread_id!, thread.pendingRead!]));
+    threads.forEach(remember);
+    stored.load(threads);
+    core.autosave('threads', () =>
+      [...stored.all.value].map(([id, thread]) => ({ ...thread, pendingRead: pendingReads.value.get(id) })),
+    );
+  }
+
+  /** storedId returns the ID of a message's thread, if the device has stored it. It is reactive. */
+  const storedId = (chat: number, seq: number): number | undefined =>
+    [...stored.all.value.values()].find((thread) => thread.chat === chat && thread.item.seq === seq)?.item.thread_id;
+
+  /** rightsIn returns the user's rights in a thread that has been opened. It is reactive. */
+  const rightsIn = (threadId: number) => rights.value.get(threadId);
 
   function withPendingRead(item: ThreadItem): ThreadItem {
     const read = pendingReads.peek().get(item.thread_id!) ?? 0;
@@ -88,9 +130,14 @@ export function createThreads(core: Core) {
 
   /** open returns the thread of a message, and creates it if necessary. It needs a connection. */
   async function open(chat: number, seq: number) {
-    const reply = await call('Threads.Open', { conversation_id: chat, seq });
-    roots.set(reply.thread!.thread_id!, { chat, seq });
-    update(chat, [reply.thread!]);
+    const reply = await call('Threads.Open', { conversation_id: chat, seq }).catch((error: KithError) => {
+      if (error.code === 'not_found') stored.forget((thread) => thread.chat === chat && thread.item.seq === seq);
+      throw error;
+    });
+    const granted = (reply.rights ?? []).filter((right) => right !== 'SEND' || !reply.send_error);
+    const thread = { chat, item: reply.thread!, rights: granted };
+    remember(thread);
+    if (store.dialogs.peek().has(chat)) stored.add(thread);
     return reply;
   }
 
@@ -128,7 +175,7 @@ export function createThreads(core: Core) {
     const state = stateOf(chat);
     const busy = signal(false);
     state.watchers++;
-    async function load(wanted: SeqRange) {
+    async function loadWanted(wanted: SeqRange) {
       try {
         await loadMore(chat, wanted);
       } catch (error) {
@@ -142,7 +189,7 @@ export function createThreads(core: Core) {
       const known = state.loaded.value;
       if (busy.value || !connected.value || (known && known.first <= wanted.first && wanted.end <= known.end)) return;
       busy.value = true;
-      untracked(() => throttle.throttled(() => load(wanted)));
+      untracked(() => throttle.throttled(() => loadWanted(wanted)));
     });
     return () => {
       stop();
@@ -170,9 +217,13 @@ export function createThreads(core: Core) {
 
   function onThreadChanged(chat: number, { seq, replies, last_reply_at }: Events['ThreadChanged']) {
     const state = stateOf(chat);
-    if (!seq) return invalidate(state);
+    if (!seq) {
+      stored.scheduleCheck(chat);
+      return invalidate(state);
+    }
     const item = state.bySeq.peek().get(seq);
     if (item) update(chat, [{ ...item, replies, last_reply_at }]);
+    stored.markStale(storedId(chat, seq) ?? 0, false); // An edit changes neither number.
     // Only the server knows the unread count, and whether a reply has made the user a follower.
     if (!item || item.following || store.openChats.has(item.thread_id!)) refetch(chat, seq);
   }
@@ -181,7 +232,7 @@ export function createThreads(core: Core) {
   function onRootRevoked(chat: number, { seq = 0, with_replies }: Events['MessageRevoked']) {
     const item = stateOf(chat).bySeq.peek().get(seq);
     if (item?.replies && !with_replies) update(chat, [{ ...item, root: { conversation_id: chat, seq } }]);
-    else update(chat, [], (root) => root === seq);
+    else remove(chat, (root) => root === seq);
   }
 
   function onEvent(event: SyncEvent) {
@@ -196,10 +247,11 @@ export function createThreads(core: Core) {
     if (event.type === 'ThreadChanged') onThreadChanged(chat, event.body);
     if (event.type === 'MessageEdited' && of(chat).has(event.body.seq!)) refetch(chat, event.body.seq!); // For the excerpt.
     if (event.type === 'MessageRevoked') onRootRevoked(chat, event.body);
-    if (event.type === 'MessagesHidden') update(chat, [], (seq) => hides(event.body, seq));
+    if (event.type === 'MessagesHidden') remove(chat, (seq) => hides(event.body, seq));
     if (event.type === 'MessagesExpired')
-      update(chat, [], (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));
-    if (event.type === 'DialogLeft') update(chat, [], () => true);
+      remove(chat, (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));
+    if (event.type === 'DialogLeft') remove(chat, () => true);
+    if (event.type === 'AccessChanged') stored.scheduleCheck(chat);
     if (event.type === 'DialogLeft' || event.type === 'AccessChanged') invalidate(stateOf(chat));
   }
   sync.onEvent(onEvent);
@@ -242,5 +294,5 @@ export function createThreads(core: Core) {
   /** rootOf returns the chat and the root of a thread that has been opened. */
   const rootOf = (threadId: number) => roots.get(threadId);
 
-  return { of, open, rootOf, setFollowing, keepLoaded, loadedRange, markRead, pendingReads };
+  return { load, of, open, storedId, rightsIn, rootOf, setFollowing, keepLoaded, loadedRange, markRead, pendingReads };
 }

@@ -122,6 +122,7 @@ export const en = {
   threads: 'Threads',
   replies: 'Replies',
   noReplies: 'No replies yet',
+  replyFailed: 'Reply not sent',
   replyNotSent: 'A reply in a thread was not sent',
   threadDraft: 'You have a draft in a thread',
   replyInThread: 'Reply in thread',

@@ -124,6 +124,7 @@ export const ru: Text = {
   threads: 'Обсуждения',
   replies: 'Ответы',
   noReplies: 'Ответов пока нет',
+  replyFailed: 'Ответ не отправлен',
   replyNotSent: 'Ответ в обсуждении не отправлен',
   threadDraft: 'У вас есть черновик в обсуждении',
   replyInThread: 'Ответить в обсуждении',

@@ -117,6 +117,7 @@ export const zh: Text = {
   threads: '话题',
   replies: '回复',
   noReplies: '还没有回复',
+  replyFailed: '回复未发送',
   replyNotSent: '话题中有一条回复未发送',
   threadDraft: '话题中有一条草稿',
   replyInThread: '在话题中回复',

@@ -2,7 +2,7 @@
 // list and composer.
 
 import { messagesOf } from '@kith/sdk/log';
-import type { DialogInfo, GetThreadResponse } from '@kith/sdk/types';
+import type { DialogInfo } from '@kith/sdk/types';
 import { computed, type ReadonlySignal } from '@preact/signals';
 import { kith } from '../api/client.ts';
 import type { Dialog } from './dialog.ts';
@@ -22,24 +22,27 @@ export const chatOf = (conversation: number) => threads.rootOf(conversation)?.ch
 
 const threadDialogs = new Map<number, ReadonlySignal<Dialog>>();
 
-/** threadDialog returns the dialog of an opened thread. */
-export const threadDialog = (thread: number) => threadDialogs.get(thread)?.value;
+/** threadDialog returns the dialog of a thread that has been opened, on this visit or an earlier one. */
+export function threadDialog(thread: number): Dialog | undefined {
+  if (!threads.rightsIn(thread)) return undefined;
+  if (!threadDialogs.has(thread)) threadDialogs.set(thread, createThreadDialog(thread));
+  return threadDialogs.get(thread)!.value;
+}
 
-/** openThread opens a message's thread, or refreshes the user's rights in it. */
-export async function openThread(chat: number, seq: number): Promise<GetThreadResponse> {
-  const opened = await threads.open(chat, seq);
-  const id = opened.thread!.thread_id!;
-  const rights = (opened.rights ?? []).filter((right) => right !== 'PIN' && (right !== 'SEND' || !opened.send_error));
+/** createThreadDialog derives a thread's dialog from its chat, whose protection and slow mode it shares. */
+function createThreadDialog(thread: number): ReadonlySignal<Dialog> {
+  const { chat, seq } = threads.rootOf(thread)!;
   const chatInfo = computed(() => dialogs.value.get(chat)?.info);
+  const slowModeUntil = computed(() => dialogs.value.get(chat)?.state?.slow_mode_until);
   const info = computed((): DialogInfo => {
-    const { name, protected: isProtected } = chatInfo.value ?? {};
-    return { type: 'THREAD', name, protected: isProtected, custom_rights: { rights } };
+    const { name, protected: isProtected, slow_mode_seconds } = chatInfo.value ?? {};
+    const rights = threads.rightsIn(thread)!.filter((right) => right !== 'PIN');
+    return { type: 'THREAD', name, protected: isProtected, slow_mode_seconds, custom_rights: { rights } };
   });
-  const dialog = computed((): Dialog => {
+  return computed((): Dialog => {
     const { read, unread } = threads.of(chat).get(seq) ?? {};
-    const last = messagesOf(log(id).value).at(-1);
-    return { conversation_id: id, info: info.value, state: { read, unread, head: last?.seq, last } };
+    const last = messagesOf(log(thread).value).at(-1);
+    const state = { read, unread, head: last?.seq, last, slow_mode_until: slowModeUntil.value };
+    return { conversation_id: thread, info: info.value, state };
   });
-  threadDialogs.set(id, dialog);
-  return opened;
 }

@@ -8,11 +8,10 @@ import { loadChatScreens, Lock } from '../../components/loaders/encryption.tsx';
 import { chatStates, deviceState, isRefused, isSecret } from '../../store/encryption.ts';
 import { isBot, isService, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
-import { nameOf, person } from '../../store/state.ts';
+import { person } from '../../store/state.ts';
 import { titleOf } from '../../store/titles.ts';
 import { chatMenu } from '../../chats/dialogs/menu.ts';
 import { markUnread } from '../../store/chat-settings.ts';
-import { typingIn } from '../../chats/dialogs/typing.ts';
 import { useOnMap } from '../../chats/groups/on-map.ts';
 import { memberCountLabel, useOnlineCount } from '../../chats/groups/presence.ts';
 import { ChatAvatar } from '../../ui/avatar.tsx';
@@ -35,6 +34,7 @@ import { fetchScheduled, countScheduled, scheduledIn } from '../../messaging/mes
 import { ImportClaims } from '../../messaging/messages/import-claims.tsx';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
 import { composesInThread, ThreadsBar } from '../../messaging/messages/thread-link.tsx';
+import { TypingIndicator } from '../../messaging/messages/typing.tsx';
 import { draftIn } from '../../store/drafts.ts';
 import { unsentDrafts } from '../../store/unsent-drafts.ts';
 
@@ -130,7 +130,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <Lazy load={loadTranslationView} name="TranslationBanner" props={{ conversation }} quiet />
       )}
       <History key={conversation} dialog={d} seq={seq} />
-      <TypingIndicator dialog={d} />
+      <TypingIndicator conversation={conversation}>
+        {!encrypted && <ScheduledButton conversation={conversation} />}
+      </TypingIndicator>
       {d.side && <Lazy load={side} name="RequestBar" props={{ dialog: d }} />}
       {!d.side && d.state?.request_pending && (
         <Lazy load={side} name="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
@@ -220,24 +222,5 @@ function ScheduledButton({ conversation }: { conversation: number }) {
       <Icon name="clock" small />
       {refused ? `${t.unsent} ${refused}` : t.scheduled(n)}
     </button>
-  );
-}
-
-function TypingIndicator({ dialog: d }: { dialog: Dialog }) {
-  const names = typingIn(d.conversation_id!).map((id) => nameOf(person(id)).split(' ')[0]!);
-  return (
-    <p class="typing" role="status">
-      {names.length > 0 && (
-        <>
-          <span class="dots">
-            <i />
-            <i />
-            <i />
-          </span>
-          {t.areTyping(names)}
-        </>
-      )}
-      {!isEncrypted(d.conversation_id) && <ScheduledButton conversation={d.conversation_id!} />}
-    </p>
   );
 }

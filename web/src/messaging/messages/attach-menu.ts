@@ -16,7 +16,7 @@ export function attachMenu(event: Event, dialog: Dialog) {
     nativeApp?.takePhoto && { icon: 'camera', name: t.camera, act: () => void takePhoto(dialog) },
     { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
     !isEncrypted(dialog.conversation_id) &&
-      !isThread(dialog) && {
+      (!isThread(dialog) || dialog.info?.custom_rights?.rights?.includes('SEND_POLLS')) && {
         icon: 'poll',
         name: t.poll,
         async act() {

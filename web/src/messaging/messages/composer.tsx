@@ -5,7 +5,6 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '@kith/sdk/types';
 import { kith } from '../../api/client.ts';
-import { call } from '../../api/socket.ts';
 import { isAssistant, isSaved, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { perConversation } from '../../store/per-conversation.ts';
@@ -133,9 +132,6 @@ export function edit(conversation: number, message: Message) {
   focus();
 }
 
-/** Minimum interval between typing notifications, in ms. */
-const typingPace = 3000;
-
 /**
  * AssistantMode configures a text-only composer for assistant chats. `held` disables sending, and `stop`
  * replaces the Send button.
@@ -155,7 +151,6 @@ interface Props {
 export function Composer({ dialog: d, asks, root }: Props) {
   const conversation = d.conversation_id!;
   const field = useRef<HTMLTextAreaElement>(null);
-  const told = useRef(0);
   const caret = useRef<number>(undefined);
   const recording = recordingIn(conversation).value;
   const dragged = useFileDrop(d, !asks, field);
@@ -201,9 +196,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
   const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation));
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
     fill(conversation, applyInput(written, value, selectionStart));
-    if (!value || edits || inThread || Date.now() - told.current < typingPace) return;
-    told.current = Date.now();
-    call('Typing.Type', { conversation_id: conversation }).catch(() => {}); // Typing notifications are best effort.
+    if (value && !edits) kith.sendTyping(conversation);
   };
   const stop = () => {
     if (edits) editing(conversation).value = undefined;
@@ -220,7 +213,6 @@ export function Composer({ dialog: d, asks, root }: Props) {
       void loadMarkdown().then(() => begunIn(conversation).text === text && submit(options));
       return;
     }
-    told.current = 0;
     batch(() => send(conversation, { ...trimmed(written), answers, edits, epoch: written.epoch, preview }, options));
   };
   const keys = (e: KeyboardEvent) => {

@@ -2,24 +2,27 @@
 
 import { useEffect } from 'preact/hooks';
 import { textOf } from '@kith/sdk';
+import { find } from '@kith/sdk/log';
 import type { ThreadItemFollowing } from '@kith/sdk/types';
 import { connected, type KithError } from '../../api/socket.ts';
 import { t } from '../../i18n/index.ts';
-import { toChat } from '../../route.ts';
+import { route, toChat } from '../../route.ts';
 import { hasPosts, type Dialog } from '../../store/dialog.ts';
 import { discardThreadDraft, saveThreadDraft, threadDraft } from '../../store/drafts.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { discard, lastError, pending } from '../../store/outbox.ts';
 import { may } from '../../store/permissions.ts';
 import { affectsVisibility, useQuery } from '../../store/queries.ts';
-import { dialogs } from '../../store/state.ts';
-import { openThread, threadDialog, threads } from '../../store/threads.ts';
+import { dialogs, log } from '../../store/state.ts';
+import { threadDialog, threads } from '../../store/threads.ts';
 import { titleOf } from '../../store/titles.ts';
 import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
 import { openMenu } from '../../ui/menu.tsx';
 import { SidePanel } from '../../ui/side-panel.tsx';
 import { Composer } from '../messages/composer.tsx';
 import { History } from '../messages/history.tsx';
+import { TypingIndicator } from '../messages/typing.tsx';
 import { alters, removes } from '../search/hits.ts';
 import { EncryptedThread } from './encrypted.tsx';
 import { Root, Unavailable } from './root.tsx';
@@ -44,7 +47,7 @@ export function ThreadPanel(props: Props) {
 
 /** fetchThread resolves with null if the root has expired. */
 async function fetchThread(chat: number, seq: number) {
-  const [opened, root] = await Promise.all([openThread(chat, seq), fetchMessageOrPlaceholder(chat, seq)]);
+  const [opened, root] = await Promise.all([threads.open(chat, seq), fetchMessageOrPlaceholder(chat, seq)]);
   return root ? { id: opened.thread!.thread_id!, root } : null;
 }
 
@@ -60,10 +63,18 @@ function Thread({ chat, seq, reply }: Props) {
   }, [parent?.info?.comments]);
   useEffect(() => threads.keepLoaded(chat, () => ({ first: seq, end: seq + 1 })), []);
   const item = threads.of(chat).get(seq);
-  const thread = opened && parent && threadDialog(opened.id);
+  // Until the server answers, the panel shows what the device has stored.
+  const id = opened === undefined ? threads.storedId(chat, seq) : opened?.id;
+  const root = opened?.root ?? find(log(chat).value, seq);
+  const thread = id && parent ? threadDialog(id) : undefined;
+  if (thread && route.value.at === 'chat' && route.value.files)
+    return <Lazy load={() => import('../files/shared.tsx')} name="SharedFiles" props={{ dialog: thread }} />;
   const actions = thread && (
     <>
       <FollowButton chat={chat} seq={seq} following={item?.following} />
+      <a class="icon" href={toChat(id!, 'files')} aria-label={t.sharedMedia} title={t.sharedMedia}>
+        <Icon name="photo" />
+      </a>
       <a class="icon" href={toChat(chat, seq)} aria-label={strings.showInChat} title={strings.showInChat}>
         <Icon name="chats" />
       </a>
@@ -78,8 +89,9 @@ function Thread({ chat, seq, reply }: Props) {
     >
       {thread ? (
         <>
-          <Root dialog={parent} message={opened.root} />
+          {root && <Root dialog={parent!} message={root} />}
           <History dialog={thread} seq={reply} />
+          <TypingIndicator conversation={id!} />
           <Footer thread={thread} chat={chat} seq={seq} />
         </>
       ) : opened !== undefined ? (
