@@ -432,3 +432,52 @@ test('a partial sync is not retried during a flush in the background', async () 
   expect(sent()).not.toContain('Dialogs.Sync');
   await kith.close();
 });
+
+/** openThread returns a client with an open thread 8, whose root is message 5. */
+async function openThread(replies: object[], options?: Partial<ClientOptions>) {
+  const client = await open(options);
+  const opened = client.kith.openThread(1, 5);
+  await client.reply('Threads.Open', { thread: { thread_id: 8, seq: 5, replies: replies.length }, rights: ['SEND'] });
+  const thread = client.kith.timeline(await opened);
+  return { ...client, thread, answer: () => client.reply('Messages.History', { events: replies }) };
+}
+
+test('a thread opens offline, without the replies that have expired', async () => {
+  const storage = memoryStorage();
+  const timed = { ...message(3, ''), at: Date.now(), body: { ...message(3, 'timed').body, auto_delete_seconds: 60 } };
+  const { kith, answer } = await openThread([message(2, 'kept'), timed], { storage });
+  await answer();
+  await kith.close();
+  await vi.advanceTimersByTimeAsync(60_000);
+  const offline = await KithClient.open({
+    ...kith.options,
+    websocket: class {
+      close() {}
+    },
+  });
+  const thread = offline.timeline(await offline.openThread(1, 5));
+  expect(thread.messages.value.map((m) => m.text)).toEqual(['kept']);
+  await offline.close();
+});
+
+test('a thread that was deleted while the client was offline leaves the storage', async () => {
+  const storage = memoryStorage();
+  const stored = async () => JSON.stringify([...(await storage.read(''))]);
+  const { kith, thread, answer, reply } = await openThread([message(2, 'a reply')], { storage });
+  await answer();
+  thread.close();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await stored()).toContain('a reply');
+  kith.reconnect();
+  await reply('Threads.List', {});
+  await kith.close();
+  expect(await stored()).not.toContain('a reply');
+});
+
+test('a late history page does not bring back the replies of a deleted thread', async () => {
+  const { kith, thread, answer, push } = await openThread([message(2, 'mine', 'ann')]);
+  await push({ type: 'MessageRevoked', seq: 6, body: { seq: 5, with_replies: true } });
+  await answer();
+  expect(thread.messages.value).toEqual([]);
+  await kith.close();
+});

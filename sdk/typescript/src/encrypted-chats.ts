@@ -18,7 +18,7 @@ export const metadataNotRemovable = () =>
   });
 
 const isKnown = ({ encrypted, store }: Core, chat: number) =>
-  encrypted.has(chat) || Boolean(store.dialogs.peek().get(chat)?.info?.type);
+  encrypted.has(chat) || store.storedThreads.has(chat) || Boolean(store.dialogs.peek().get(chat)?.info?.type);
 
 /** checkEncrypted reports whether a chat is encrypted. For a chat that has not synced yet, it asks the server. */
 export async function checkEncrypted(core: Core, chat: number): Promise<boolean> {

@@ -633,6 +633,16 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   /** The threads that have been tracked, with the number of their latest fetch. A sync does not cover threads. */
   const threads = new Map<number, number>();
 
+  /** The threads that were deleted with their replies. The server can still return the user's own for a moment. */
+  const deletedThreads = new Set<number>();
+  resetListeners.add(() => deletedThreads.clear());
+
+  /** deleteThread empties a thread's log for good. */
+  function deleteThread(thread: number) {
+    deletedThreads.add(thread);
+    replaceLog(thread, fromPage({}));
+  }
+
   /** onThreadEvent applies a thread's event. The server sends these in order and without gaps. */
   function onThreadEvent(thread: number, event: Event) {
     if (!openChats.has(thread)) return;
@@ -645,7 +655,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     if (!openChats.has(thread)) return;
     const turn = threads.get(thread)! + 1;
     threads.set(thread, turn);
-    const isCurrent = () => threads.get(thread) === turn && openChats.has(thread);
+    const isCurrent = () => threads.get(thread) === turn && openChats.has(thread) && !deletedThreads.has(thread);
     const during: Event[] = [];
     const stop = onEvent((event) => event.conversation === thread && during.push(event as Event));
     try {
@@ -704,6 +714,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     scheduleSync,
     trackConversation,
     trackThread,
+    deleteThread,
     awaitsEvent,
     watchConversation,
     invalidate,

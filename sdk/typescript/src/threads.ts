@@ -231,6 +231,7 @@ export function createThreads(core: Core) {
   /** onRootRevoked drops the excerpt of a deleted root. Its thread stays while it has replies. */
   function onRootRevoked(chat: number, { seq = 0, with_replies }: Events['MessageRevoked']) {
     const item = stateOf(chat).bySeq.peek().get(seq);
+    if (item && with_replies) sync.deleteThread(item.thread_id!);
     if (item?.replies && !with_replies) update(chat, [{ ...item, root: { conversation_id: chat, seq } }]);
     else remove(chat, (root) => root === seq);
   }
