@@ -1,6 +1,6 @@
 // Global keyboard shortcuts. Components handle their own keys; app/settings/shortcuts.tsx shows the full list.
 
-import { openShortcuts } from './components/loaders/profiles.tsx';
+import { openShortcuts } from './users/people/feature.tsx';
 import { navigate, route, toAsk, toChat, toChatAsLeft, toStaff, toTribe } from './route.ts';
 import { showsResults, focusSearch } from './store/search.ts';
 import { chats } from './store/state.ts';

@@ -33,7 +33,7 @@ export function StatusBanner() {
     return () => clearTimeout(timer);
   }, [status]);
   if (!status || shown.value !== status)
-    return droppedCount.value ? <Lazy load={() => import('../outbox-warning.tsx')} name="OutboxWarning" quiet /> : null;
+    return droppedCount.value ? <Lazy load={() => import('./outbox-warning.tsx')} name="OutboxWarning" quiet /> : null;
   const waiting = outbox.value.filter((s) => makesMessage(s) && !s.error).length;
   return (
     <p class="banner" role="status">

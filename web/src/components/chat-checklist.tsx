@@ -9,7 +9,7 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
-import { Lock } from './loaders/encryption.tsx';
+import { Lock } from '../e2ee/encryption/feature.tsx';
 import { VirtualRows } from '../ui/virtual-rows.tsx';
 
 interface ChatChecklistProps {

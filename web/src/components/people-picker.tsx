@@ -13,7 +13,7 @@ import { t } from '../i18n/index.ts';
 import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
 import { hasDirectory, searchDirectory } from '../store/directory.ts';
 import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
-import { hasEncryptedChats } from './loaders/encryption.tsx';
+import { hasEncryptedChats } from '../e2ee/encryption/feature.tsx';
 import { VirtualRows, type RowProps } from '../ui/virtual-rows.tsx';
 
 /** maxNameWords is the longest text that is taken for a name, in words. */

@@ -10,7 +10,7 @@ import { ProfileHeader as Somebody } from '../../users/people/person.tsx';
 import { usePresence } from '../../store/presence.ts';
 import { FollowerSettings } from '../../users/people/followers.tsx';
 import { PersonActions } from '../../users/people/actions.tsx';
-import { MuteSettings } from '../../components/mute-settings.tsx';
+import { MuteSettings } from '../../chats/groups/mute-settings.tsx';
 import { toChat } from '../../route.ts';
 import { isSaved, isService, type Dialog } from '../../store/dialog.ts';
 import { me, person } from '../../store/state.ts';

@@ -2,7 +2,7 @@
 
 import { assistants } from '../../store/assistants.ts';
 import { session } from '../../api/session.ts';
-import { callsEnabled } from '../../components/loaders/calls.ts';
+import { callsEnabled } from '../../messaging/calls/entry.ts';
 import { PreviewSetting } from '../../messaging/cards/preview-setting.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../../ui/rows.tsx';
@@ -10,7 +10,7 @@ import { openSheet } from '../../ui/sheet.tsx';
 import { ownShares } from '../../location/live/state.ts';
 import { nearbyEnabled } from '../../store/nearby.ts';
 import { formatNumber, language } from '../../i18n/index.ts';
-import { purposes } from '../../components/loaders/translate.ts';
+import { purposes } from '../../automation/translate/state.ts';
 import { isMinor } from '../../store/age.ts';
 import { FriendPolicySheet } from '../../users/people/friend-policy.tsx';
 import { BlockedUsers } from '../../users/people/blocked.tsx';

@@ -1,7 +1,7 @@
 // Storage settings: shows the size of the cache, and clears it.
 
 import { signal } from '@preact/signals';
-import { hasEncryptedChats } from '../../components/loaders/encryption.tsx';
+import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';

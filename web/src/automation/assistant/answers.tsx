@@ -20,7 +20,7 @@ import { me, nameOf, person } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { parseAnswer, citationsIn } from './markdown.ts';
 import { streamingAnswers, stop, useStreamingAnswers } from './streaming.ts';
-import { mentionedAssistant } from '../../components/loaders/assistant.tsx';
+import { mentionedAssistant } from './entry.tsx';
 import type { PartialAnswer } from './chunks.ts';
 import { Prose } from './prose.tsx';
 import { handoverMs, Receipt, useReceipt } from './receipt.tsx';

@@ -15,20 +15,20 @@ import { Composer } from '../../messaging/messages/composer.tsx';
 import { draftIn, maxTextLength } from '../../store/drafts.ts';
 import { History } from '../../messaging/messages/history.tsx';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { isMessage } from '@kith/sdk/log';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { log, nameOf, person } from '../../store/state.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
-import { openAssistantChat } from '../../components/ask-assistant.ts';
+import { openAssistantChat } from './ask.ts';
 import { Stop } from './answers.tsx';
 import { Consent, askConsent, modelLocation } from './consent.tsx';
 import { GrantList, useGrants } from './grants.tsx';
 import { streamingAnswers } from './streaming.ts';
 import { assistant, catalog } from '../../store/assistants.ts';
-import { answersModule } from '../../components/loaders/assistant.tsx';
+import { answersModule } from './entry.tsx';
 import { strings } from './strings.ts';
 
 /** The remaining quota is shown once it drops to this number of questions. */

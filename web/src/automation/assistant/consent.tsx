@@ -9,7 +9,7 @@ import { hostOf } from '@kith/sdk/rich-text/spans';
 import { randomId } from '../../api/session.ts';
 import { t } from '../../i18n/index.ts';
 import { assistants, catalog, purpose } from '../../store/assistants.ts';
-import { confirmTransfer } from '../../components/loaders/cross-border.ts';
+import { confirmTransfer } from '../../slots/cross-border.ts';
 import { useReviewers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';
 

@@ -1,7 +1,7 @@
 // The rows of a bot's profile, and the sheets that they open.
 
 import { call } from '../../api/socket.ts';
-import { quoteText, toMessage } from '../../messaging/catchup/quotes.ts';
+import { quoteText, toMessage } from '../../messaging/messages/quotes.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
 import { may } from '../../store/permissions.ts';
 import { ChatChecklist } from '../../components/chat-checklist.tsx';

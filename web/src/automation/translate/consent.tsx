@@ -4,14 +4,14 @@
 import { useSignal } from '@preact/signals';
 import { call, type KithError } from '../../api/socket.ts';
 import type { ConsentItem, Processor } from '@kith/sdk/types';
-import { confirmTransfer } from '../../components/loaders/cross-border.ts';
+import { confirmTransfer } from '../../slots/cross-border.ts';
 import { requirePremium } from '../../billing/premium/prompts.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { Select } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { lastError } from '../../store/outbox.ts';
 import { language, t } from '../../i18n/index.ts';
-import { requested, targetLanguage } from '../../components/loaders/translate.ts';
+import { requested, targetLanguage } from './state.ts';
 import { fetchOffer, chooseLanguage, offer, setRequested } from './requests.ts';
 import { useReviewers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';

@@ -7,7 +7,7 @@ import type { TranslateResponse, TranslationCapabilitiesResponse } from '@kith/s
 import { save } from '../../store/persist.ts';
 import { onEvent } from '../../store/sync.ts';
 import { language } from '../../i18n/index.ts';
-import { requested, targetLanguage } from '../../components/loaders/translate.ts';
+import { requested, targetLanguage } from './state.ts';
 
 export function chooseLanguage(code: string) {
   targetLanguage.value = code;

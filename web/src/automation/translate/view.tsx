@@ -9,7 +9,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { t } from '../../i18n/index.ts';
 import { errorMessage, toggle } from './consent.tsx';
 import { fetchResult, results } from './requests.ts';
-import { targetLanguage } from '../../components/loaders/translate.ts';
+import { targetLanguage } from './state.ts';
 import './translate.css';
 import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';

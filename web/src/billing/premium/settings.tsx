@@ -8,7 +8,7 @@ import type { GetPremiumResponse } from '@kith/sdk/types';
 import { cachedFormatter, t } from '../../i18n/index.ts';
 import { formatMoney } from '../../i18n/money.ts';
 import { lastError } from '../../store/outbox.ts';
-import { purposes } from '../../components/loaders/translate.ts';
+import { purposes } from '../../automation/translate/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';

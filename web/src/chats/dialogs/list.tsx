@@ -5,7 +5,7 @@ import { mayBeSent } from '@kith/sdk';
 import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';
-import { hasEncryptedChats, loadChatScreens, Lock } from '../../components/loaders/encryption.tsx';
+import { hasEncryptedChats, loadChatScreens, Lock } from '../../e2ee/encryption/feature.tsx';
 import {
   hasPosts,
   isMuted,

@@ -1,7 +1,7 @@
 // The context menu of a chat list row.
 
-import { openMissed } from '../../components/loaders/catchup.ts';
-import { canStartSecretChat, loadFormerChat, loadSecretActions } from '../../components/loaders/encryption.tsx';
+import { openMissed } from '../../messaging/catchup/entry.ts';
+import { canStartSecretChat, loadFormerChat, loadSecretActions } from '../../e2ee/encryption/feature.tsx';
 import { isSecret } from '../../store/encryption.ts';
 import { canBeInFolder } from '../folders/rules.ts';
 import { loadFolderSheets } from '../folders/state.ts';
@@ -12,7 +12,7 @@ import { updateDialog, chats, person } from '../../store/state.ts';
 import { menuPosition, openMenu, type MenuItem, type MenuPosition } from '../../ui/menu.tsx';
 import { t } from '../../i18n/index.ts';
 import { updateSetting, mute, muteFor, muteChoices, mutedUntilLabel, markUnread } from '../../store/chat-settings.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../../components/loaders/translate.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../../automation/translate/state.ts';
 import { hasThreads } from '../../store/threads.ts';
 import { hasUnread, unreadThreads } from '../../store/tribe-activity.ts';
 import { navigate, toChat } from '../../route.ts';

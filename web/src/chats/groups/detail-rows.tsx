@@ -6,7 +6,7 @@ import { Lazy } from '../../ui/lazy.tsx';
 import { Select } from '../../ui/rows.tsx';
 import { panelCoversChat } from '../../ui/side-panel.tsx';
 import { useAutoDelete } from '../../components/autodelete.ts';
-import { callsEnabled, loadChatCalls } from '../../components/loaders/calls.ts';
+import { callsEnabled, loadChatCalls } from '../../messaging/calls/entry.ts';
 import { navigate, toChat } from '../../route.ts';
 import { openChatSearch } from '../../store/chat-search.ts';
 import { searchIn } from '../../store/search.ts';

@@ -2,7 +2,7 @@
 
 import { isEncrypted } from '../../store/encrypted.ts';
 import { ReportRow } from '../../components/report-row.tsx';
-import { loadImportedAuthors } from '../../components/loaders/imports.ts';
+import { loadImportedAuthors } from '../../messaging/imports/entry.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
@@ -10,7 +10,7 @@ import { openSheet } from '../../ui/sheet.tsx';
 import { isAdmin, may } from '../../store/permissions.ts';
 import { nearbyEnabled } from '../../store/nearby.ts';
 import { PublicLink } from '../public/settings.tsx';
-import { MuteSettings } from '../../components/mute-settings.tsx';
+import { MuteSettings } from './mute-settings.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { t } from '../../i18n/index.ts';
 import { AutoDelete, ChatActions, Encryption, Files } from './detail-rows.tsx';

@@ -6,10 +6,10 @@ import { useEffect } from 'preact/hooks';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { captionOf } from '../../store/message-content.ts';
-import { report } from '../../components/loaders/cases.ts';
+import { report } from '../../slots/reports.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { fullPreviewText } from '../../components/text/preview.ts';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { PublicChat } from './public-chat.tsx';
 import { closeChat, navigate, route, toChat, toTribe } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
@@ -21,7 +21,7 @@ import { formatFutureTime, t } from '../../i18n/index.ts';
 import { invitations } from '../../store/invitations.ts';
 import { GroupHeader } from './header.tsx';
 import { departures } from './presence.ts';
-import { discardWithUndo } from '../../components/unsend.ts';
+import { discardWithUndo } from '../../messaging/files/unsend.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { UnsentDraft } from '../../components/unsent-text.tsx';
@@ -69,7 +69,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
     // up the reminder to find the post.
     const here = location.hash;
     if (refused.value === 'not_found')
-      Promise.all([call('Reminders.List', {}), import('../../messaging/catchup/quotes.ts')]).then(
+      Promise.all([call('Reminders.List', {}), import('../../messaging/messages/quotes.ts')]).then(
         ([{ reminders }, { toMessage }]) => {
           const quote = reminders?.find((r) => r.quote?.parent_id && toChat(r.conversation_id!, r.seq) === here)?.quote;
           if (quote && location.hash === here) location.replace(toMessage(quote));

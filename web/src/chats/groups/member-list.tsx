@@ -8,13 +8,13 @@ import type { Event, GetGroupResponse, GroupMember, Role } from '@kith/sdk/types
 import { assistants } from '../../store/assistants.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
-import { report } from '../../components/loaders/cases.ts';
+import { report } from '../../slots/reports.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { openMenu, type MenuItem } from '../../ui/menu.tsx';
 import { confirm, openSheet } from '../../ui/sheet.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
 import { isAdmin, may } from '../../store/permissions.ts';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { subscribePresence, presenceLabel } from '../../store/presence.ts';
 import { isAssistant, isBot, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';

@@ -19,7 +19,7 @@ import { parseGroupLink } from '../../components/join-link.tsx';
 import { mayBeMessage, PeoplePicker } from '../../components/people-picker.tsx';
 import { usePhotoField } from './photo-field.tsx';
 import { ActionRow } from '../../components/action-row.tsx';
-import { loadImportSheet } from '../../components/loaders/imports.ts';
+import { loadImportSheet } from '../../messaging/imports/entry.ts';
 import { hasOwnPage, openOwnPage } from '../../store/follows.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { strings } from './strings.ts';

@@ -7,7 +7,7 @@ import type { GetGroupResponse, JoinRequestItem } from '@kith/sdk/types';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
 import { recordRequesters, recordAccepted } from '../../store/requesters.ts';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';

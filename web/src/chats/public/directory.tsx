@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected, type KithError } from '../../api/socket.ts';
-import { loadBotStart } from '../../components/loaders/bots.ts';
+import { loadBotStart } from '../../automation/bots/feature.tsx';
 import { isSpambot } from '../../components/spambot.tsx';
 import { toChat, toPerson, toSettings } from '../../route.ts';
 import { Icon } from '../../ui/icons.tsx';

@@ -16,7 +16,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { dialog, me } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { promptText, withoutToast } from '../tribes/actions.tsx';
-import { report } from '../../components/loaders/cases.ts';
+import { report } from '../../slots/reports.ts';
 import { toPost } from '../tribes/common.tsx';
 import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';

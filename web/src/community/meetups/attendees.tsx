@@ -8,7 +8,7 @@ import type { Attendee, CheckInRequest, MeetupItem } from '@kith/sdk/types';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatNumber, t } from '../../i18n/index.ts';

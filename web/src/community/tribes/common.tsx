@@ -6,7 +6,7 @@ import type { Image, PostItem, RightKind } from '@kith/sdk/types';
 import { useFile } from '../../messaging/files/fetch.ts';
 import { Avatar, hue, PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon, type IconName } from '../../ui/icons.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { route, toChat, toTribe } from '../../route.ts';
 import { dialog } from '../../store/state.ts';
 import './tribes.css';

@@ -2,6 +2,6 @@
 // is.
 
 import { computed } from '@preact/signals';
-import { purposes } from '../../components/loaders/translate.ts';
+import { purposes } from '../../automation/translate/state.ts';
 
 export const discoveryEnabled = computed(() => !purposes.value.length || purposes.value.includes('listed_page'));

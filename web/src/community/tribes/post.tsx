@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '@kith/sdk/types';
-import { answersModule } from '../../components/loaders/assistant.tsx';
+import { answersModule } from '../../automation/assistant/entry.tsx';
 import { itemsOf, refOf, linkOf, textOf } from '../../store/message-content.ts';
 import { LinkCard } from '../../messaging/cards/link-card.tsx';
 import { AttachmentFrame } from '../../messaging/files/frame.tsx';
@@ -20,7 +20,7 @@ import { hostOf } from '@kith/sdk/rich-text/spans';
 import { Poll } from '../../messaging/messages/poll.tsx';
 import { isPoll } from '../../messaging/messages/polls.ts';
 import { MessageText } from '../../components/text/message-text.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import type { Message } from '@kith/sdk/log';
 import { resend, pending, enqueue, uploading, type OutboxItem } from '../../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../../store/state.ts';
@@ -30,9 +30,9 @@ import { affectsVisibility, useQuery, useAuthors } from '../../store/queries.ts'
 import { DeletedPost } from './deleted-post.tsx';
 import { favourites } from './state.ts';
 import { makeTabbable, errorMessage, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
-import { Translation } from './translation.tsx';
+import { Translation } from '../../automation/translate/posts.tsx';
 import { useViewTracking } from './views.ts';
-import { discardWithUndo } from '../../components/unsend.ts';
+import { discardWithUndo } from '../../messaging/files/unsend.ts';
 import { strings } from './strings.ts';
 
 /**

@@ -35,7 +35,7 @@ import { useField } from './field.tsx';
 import { recordVisit } from './state.ts';
 import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';
 import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, usePost } from './post.tsx';
-import { Translation } from './translation.tsx';
+import { Translation } from '../../automation/translate/posts.tsx';
 import { useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 

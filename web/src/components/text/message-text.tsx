@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import type { Text as Said } from '@kith/sdk/types';
-import { openPerson } from '../loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { toUsername } from '../../route.ts';
 import { me } from '../../store/state.ts';
 import { CodeBlock, Spoiler, TextLink } from './formatted.tsx';

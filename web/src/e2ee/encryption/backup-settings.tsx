@@ -5,7 +5,7 @@ import { backupItem, settingsItem, type BackupSettings } from '@kith/sdk/encrypt
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
-import { mayHoldHistory } from '../../components/loaders/encryption.tsx';
+import { mayHoldHistory } from './feature.tsx';
 import { formatDateTime, formatDuration, t } from '../../i18n/index.ts';
 import { RowLabel, Rows, Select, Switch } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';

@@ -1,7 +1,7 @@
 // The encryption rows of the chat details and profile screens.
 
 import { t } from '../../i18n/index.ts';
-import { MuteSettings } from '../../components/mute-settings.tsx';
+import { MuteSettings } from '../../chats/groups/mute-settings.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Select } from '../../ui/rows.tsx';

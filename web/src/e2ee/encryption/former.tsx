@@ -1,6 +1,6 @@
 // The read-only screen of an encrypted chat that the user is no longer in. This device keeps its history.
 
-import { Lock } from '../../components/loaders/encryption.tsx';
+import { Lock } from './feature.tsx';
 import { invitations } from '../../store/invitations.ts';
 import { t } from '../../i18n/index.ts';
 import { History } from '../../messaging/messages/history.tsx';

@@ -12,7 +12,7 @@ import { onEvent } from '../../store/sync.ts';
 import { formatTime, formatDateTime, t } from '../../i18n/index.ts';
 import { Accessories } from './accessories.tsx';
 import { networkLabel } from './network.ts';
-import { hasEncryptedChats } from '../../components/loaders/encryption.tsx';
+import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { signOut } from './sign-out.tsx';
 import { strings } from './strings.ts';
 

@@ -2,10 +2,10 @@
 
 import { kith } from '../../api/client.ts';
 import { connected } from '../../api/socket.ts';
-import { loadOnlyCopy, mayHoldHistory } from '../../components/loaders/encryption.tsx';
+import { loadOnlyCopy, mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { loadLocalState } from '../../store/nearby.ts';
-import { callsLoaded } from '../../components/loaders/calls.ts';
+import { callsLoaded } from '../../messaging/calls/entry.ts';
 import { stopPush } from '../../messaging/push/entry.ts';
 import { outbox } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';

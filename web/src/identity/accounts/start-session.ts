@@ -3,7 +3,7 @@
 
 import { reconnectOnChanges } from '../../api/reconnect.ts';
 import { inPortal } from '../../api/session.ts';
-import { startEncryption } from '../../components/loaders/start-encryption.ts';
+import { startEncryption } from '../../e2ee/encryption/start.ts';
 import { loadFeatures } from '../../store/features.ts';
 import { startPresence } from '../../store/presence.ts';
 import { startPush } from '../../messaging/push/entry.ts';

@@ -12,7 +12,7 @@ import { isMinor } from '../../store/age.ts';
 import { fetchAllPages } from '../../store/resource.ts';
 import { formatDateTime } from '../../i18n/index.ts';
 import { consents } from '../../store/consents.ts';
-import { askCrossBorder, confirmTransfer, crossBorderPurpose } from '../../components/loaders/cross-border.ts';
+import { askCrossBorder, confirmTransfer, crossBorderPurpose } from '../../slots/cross-border.ts';
 import { strings } from './strings.ts';
 
 /**

@@ -8,7 +8,7 @@ import type { ListProcessorsResponse, Processor } from '@kith/sdk/types';
 import { language, t } from '../../i18n/index.ts';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { consents } from '../../store/consents.ts';
-import { crossBorderPurpose as purpose } from '../../components/loaders/cross-border.ts';
+import { crossBorderPurpose as purpose } from '../../slots/cross-border.ts';
 import { strings } from './strings.ts';
 
 /** openCrossBorderSheet resolves to true once the consent is stored, or to false if the sheet closes first. */

@@ -14,7 +14,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { serverNow, toDeviceDelay } from '../../store/time.ts';
 import { formatBytes, formatDateTime, t } from '../../i18n/index.ts';
 import { DeleteAccount } from './delete-account.tsx';
-import { hasEncryptedChats, mayHoldHistory } from '../../components/loaders/encryption.tsx';
+import { hasEncryptedChats, mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { deviceState } from '../../store/encryption.ts';
 import { saveExport } from './save-export.ts';
 import { strings } from './strings.ts';

@@ -7,7 +7,7 @@ import { httpCall } from '../../api/http.ts';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { inPortal } from '../../api/session.ts';
 import type { DeletionPolicyResponse } from '@kith/sdk/types';
-import { loadOnlyCopy, mayHoldHistory } from '../../components/loaders/encryption.tsx';
+import { loadOnlyCopy, mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';

@@ -2,7 +2,7 @@
 
 import { inPortal } from '../../api/session.ts';
 import { exportName, fetchExport } from '../../components/download.ts';
-import { mayHoldHistory } from '../../components/loaders/encryption.tsx';
+import { mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { saveBlob } from '../../ui/save-file.ts';
 import { strings } from './strings.ts';
 

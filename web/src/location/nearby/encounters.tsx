@@ -10,7 +10,7 @@ import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { Slot } from '../../ui/slot.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { fetchAllPages } from '../../store/resource.ts';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';

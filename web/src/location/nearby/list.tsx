@@ -10,7 +10,7 @@ import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { nameOf, person } from '../../store/state.ts';
 import { onEvent, fetchProfiles } from '../../store/sync.ts';
 import { toDeviceDelay } from '../../store/time.ts';

@@ -8,7 +8,7 @@ import { call } from '../../api/socket.ts';
 import type { CallStarted, CallState } from '@kith/sdk/types';
 import { me } from '../../store/state.ts';
 import { serverNow, toDeviceDelay } from '../../store/time.ts';
-import { callsLoaded } from '../../components/loaders/calls.ts';
+import { callsLoaded } from './entry.ts';
 import { leave } from './requests.ts';
 import { activeCall, incomingCalls, ongoingCalls } from './state.ts';
 

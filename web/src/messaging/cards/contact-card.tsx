@@ -2,7 +2,7 @@
 
 import type { Contact } from '@kith/sdk/types';
 import { truncate } from '../../components/text/preview.ts';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { compactNumber } from '../../i18n/digits.ts';
 import { Avatar, PersonAvatar } from '../../ui/avatar.tsx';
 import { strings } from './strings.ts';

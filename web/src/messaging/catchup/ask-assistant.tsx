@@ -1,6 +1,6 @@
 // Buttons that share the displayed content with an assistant for a single question.
 
-import { askAbout, type GrantScope } from '../../components/ask-assistant.ts';
+import { askAbout, type GrantScope } from '../../automation/assistant/ask.ts';
 import { assistantForScope } from '../../store/assistants.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { strings } from './strings.ts';

@@ -11,7 +11,7 @@ import { dialog } from '../../store/state.ts';
 import { useQuery } from '../../store/queries.ts';
 import { AskAssistant, messageGrant } from './ask-assistant.tsx';
 import { Timestamp } from './digest.tsx';
-import { toMessage, affectsMessages, quoteAuthor } from './quotes.ts';
+import { toMessage, affectsMessages, quoteAuthor } from '../messages/quotes.ts';
 import { strings } from './strings.ts';
 
 /** Limits per search. In a long history the server may return short pages, so several may be needed. */

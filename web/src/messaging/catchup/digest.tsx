@@ -9,7 +9,7 @@ import { hasPosts, isAssistant } from '../../store/dialog.ts';
 import { dialog, nameOf, person } from '../../store/state.ts';
 import { formatShortTime, formatDateTime, formatNumber } from '../../i18n/index.ts';
 import { AskAssistant } from './ask-assistant.tsx';
-import { toMessage, quoteText, quoteAuthor } from './quotes.ts';
+import { toMessage, quoteText, quoteAuthor } from '../messages/quotes.ts';
 import { strings } from './strings.ts';
 
 export const quotesOf = (m?: MissedResponse | null) => m?.highlights?.map((h) => h.quote!) ?? [];

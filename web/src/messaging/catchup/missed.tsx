@@ -11,7 +11,7 @@ import { serverNow } from '../../store/time.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { Highlights, messageCountLabel, quotesOf, Summarize, Topics, Authors } from './digest.tsx';
-import { affectsMessages } from './quotes.ts';
+import { affectsMessages } from '../messages/quotes.ts';
 import { strings } from './strings.ts';
 
 const day = 86_400_000;

@@ -9,8 +9,8 @@ import { dialog } from '../../store/state.ts';
 import { formatFutureTime, formatDateTime } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { AskAssistant, messageGrant } from './ask-assistant.tsx';
-import { openRemind } from '../../components/loaders/catchup.ts';
-import { toMessage, affectsMessages, quoteText, quoteAuthor } from './quotes.ts';
+import { openRemind } from './entry.ts';
+import { toMessage, affectsMessages, quoteText, quoteAuthor } from '../messages/quotes.ts';
 import { strings } from './strings.ts';
 
 /**

@@ -16,7 +16,7 @@ import { log } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { encryptedPrefix, itemsOf, textOf, withCaption } from '../../store/message-content.ts';
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
-import { requeue } from '../../components/unsend.ts';
+import { requeue } from './unsend.ts';
 import { offerUndo } from '../../ui/undo.tsx';
 import { strings } from './strings.ts';
 

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { httpCall } from '../../api/http.ts';
 import type { KithError } from '../../api/socket.ts';
-import { loadImportSheet } from '../../components/loaders/imports.ts';
+import { loadImportSheet } from './entry.ts';
 import { t } from '../../i18n/index.ts';
 import { setUnfinishedImport } from '../../store/imports.ts';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';

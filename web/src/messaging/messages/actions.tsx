@@ -6,15 +6,15 @@ import { isLost, type Message, without } from '@kith/sdk/log';
 import { enqueue } from '../../store/outbox.ts';
 import { log, me, nameOf, person } from '../../store/state.ts';
 import { serverNow } from '../../store/time.ts';
-import { openRemind } from '../../components/loaders/catchup.ts';
+import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../../store/message-content.ts';
 import { isSecret } from '../../store/encryption.ts';
-import { reportMessage } from '../../components/loaders/cases.ts';
+import { reportMessage } from '../../slots/reports.ts';
 import { copyUrl } from '../../components/copy-link.tsx';
-import { openImportedAuthor } from '../../components/loaders/imports.ts';
+import { openImportedAuthor } from '../imports/entry.ts';
 import { openMenu, type MenuItem } from '../../ui/menu.tsx';
 import { confirm } from '../../ui/sheet.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { t } from '../../i18n/index.ts';
 import {
   isRequested,
@@ -22,7 +22,7 @@ import {
   isTranslatable,
   loadTranslationView,
   requestKey,
-} from '../../components/loaders/translate.ts';
+} from '../../automation/translate/state.ts';
 import { toggleSelected } from './selection.ts';
 import { replyTo, edit, editable } from './composer.tsx';
 import { messageLink } from './link.ts';

@@ -10,7 +10,7 @@ import type { OutboxItem } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { me } from '../../store/state.ts';
 import { catchingUp, reactions, trackConversation } from '../../store/sync.ts';
-import { Answers } from '../../components/loaders/assistant.tsx';
+import { Answers } from '../../automation/assistant/entry.tsx';
 import { refOf } from '../../store/message-content.ts';
 import { useActivity } from './activity.ts';
 import { moveFocusSideways } from '../../ui/keyboard.ts';

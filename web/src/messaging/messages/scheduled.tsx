@@ -17,7 +17,7 @@ import { fetchScheduled, scheduledIn, type SendChoices, type Submit } from './sc
 import { asText, applyInput } from '../../components/text/entities.ts';
 import { parseMarkdown, toMarkdown } from '../../components/text/markdown.ts';
 import { useTextTools } from '../../components/text/text-tools.tsx';
-import { discardWithUndo } from '../../components/unsend.ts';
+import { discardWithUndo } from '../files/unsend.ts';
 import { timePresets } from './time-presets.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 

@@ -4,7 +4,7 @@
 import { batch, computed, signal } from '@preact/signals';
 import { KithError } from '../../api/socket.ts';
 import { consents } from '../../store/consents.ts';
-import { confirmTransfer } from '../../components/loaders/cross-border.ts';
+import { confirmTransfer } from '../../slots/cross-border.ts';
 import { enqueue } from '../../store/outbox.ts';
 import {
   changePushSettings,

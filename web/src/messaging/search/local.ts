@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Content, FoundMessage, FoundWord } from '@kith/sdk/types';
 import type { SearchHit } from '@kith/sdk/encryption/engine/api';
-import { hasEncryptedChats } from '../../components/loaders/encryption.tsx';
+import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { deviceState, engine } from '../../store/encryption.ts';
 import { itemsOf, textOf } from '../../store/message-content.ts';
 import { debounceMs } from '../../i18n/search.ts';

@@ -6,7 +6,7 @@ import { throttled } from '../../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '@kith/sdk/types';
 import { hasEngineStore, isEncrypted } from '../../store/encrypted.ts';
 import { deviceState } from '../../store/encryption.ts';
-import { hasEncryptedChats } from '../../components/loaders/encryption.tsx';
+import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { dialog, replacePeople } from '../../store/state.ts';
 import { searchDirectory } from '../../store/directory.ts';
 import { onEvent, type SyncEvent } from '../../store/sync.ts';

@@ -14,7 +14,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { SidePanel } from '../../ui/side-panel.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
-import { quoteAuthor, quoteText } from '../catchup/quotes.ts';
+import { quoteAuthor, quoteText } from '../messages/quotes.ts';
 import { Unavailable } from './root.tsx';
 import { ThreadBadge } from '../messages/thread-link.tsx';
 import { strings } from './strings.ts';

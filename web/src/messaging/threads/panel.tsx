@@ -27,7 +27,7 @@ import { alters, removes } from '../search/hits.ts';
 import { EncryptedThread } from './encrypted.tsx';
 import { Root, Unavailable } from './root.tsx';
 import { strings } from './strings.ts';
-import { requeue } from '../../components/unsend.ts';
+import { requeue } from '../files/unsend.ts';
 import { offerUndo } from '../../ui/undo.tsx';
 import { UnsentText } from '../../components/unsent-text.tsx';
 import { fetchMessageOrPlaceholder } from '../../store/fetch-message.ts';

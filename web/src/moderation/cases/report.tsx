@@ -20,7 +20,7 @@ import { FormError, TextArea } from './forms.tsx';
 import { strings } from './strings.ts';
 import type { ReportSender } from './types.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
-import type { ReportOptions, ReportTarget } from '../../components/loaders/cases.ts';
+import type { ReportOptions, ReportTarget } from '../../slots/reports.ts';
 
 type Reason = keyof typeof strings.reasons;
 

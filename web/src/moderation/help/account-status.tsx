@@ -7,7 +7,7 @@ import { request } from '../cases/api.ts';
 import { FormError } from '../cases/forms.tsx';
 import { Help } from './help.tsx';
 import { label } from '../cases/labels.ts';
-import { openOwnCase } from '../../components/loaders/cases.ts';
+import { openOwnCase } from '../../slots/reports.ts';
 import { t } from '../../i18n/index.ts';
 import { usePagedQuery } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';

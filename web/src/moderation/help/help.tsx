@@ -11,7 +11,7 @@ import { request } from '../cases/api.ts';
 import { helpRows } from './extensions.ts';
 import { HelpRow } from '../cases/forms.tsx';
 import { joinLabels, kindIcon, label, ownStatus } from '../cases/labels.ts';
-import { openOwnCase } from '../../components/loaders/cases.ts';
+import { openOwnCase } from '../../slots/reports.ts';
 import { ownCases } from '../cases/state.ts';
 import { strings } from '../cases/strings.ts';
 import { usePolling } from '../../store/query.ts';

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { request } from '../cases/api.ts';
 import { AttachmentField, useAttachments, type Attachment } from '../cases/attachments.tsx';
 import { HelpRow, TextArea, useCaseAction } from '../cases/forms.tsx';
-import { openOwnCase } from '../../components/loaders/cases.ts';
+import { openOwnCase } from '../../slots/reports.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
 import { saveExport } from '../../identity/legal/save-export.ts';

@@ -1,7 +1,7 @@
 // The footer and the details of the read-only service chat.
 
 import { GroupHeader } from '../../chats/groups/header.tsx';
-import { MuteSettings } from '../../components/mute-settings.tsx';
+import { MuteSettings } from '../../chats/groups/mute-settings.tsx';
 import { toChat } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import { Rows } from '../../ui/rows.tsx';

@@ -7,7 +7,7 @@ import { errorText, type LoadedCase } from '../cases/api.ts';
 import { formatCaseTime, joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatFutureTime, t } from '../../i18n/index.ts';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from '../../users/people/feature.tsx';
 import { toChat, toStaff, toTribe } from '../../route.ts';
 import { dialog, me } from '../../store/state.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';

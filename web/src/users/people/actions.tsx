@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import { directWith } from '../../store/directs.ts';
-import { canStartSecretChat, loadSecretActions } from '../../components/loaders/encryption.tsx';
+import { canStartSecretChat, loadSecretActions } from '../../e2ee/encryption/feature.tsx';
 import { trust } from '../../store/encryption.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';

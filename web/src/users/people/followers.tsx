@@ -8,7 +8,7 @@ import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
-import { openPerson } from '../../components/loaders/profiles.tsx';
+import { openPerson } from './feature.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { me, nameOf, person, type Person } from '../../store/state.ts';
 import { formatNumber, t } from '../../i18n/index.ts';

@@ -14,7 +14,7 @@ import { ProfileHeader } from './person.tsx';
 import { me, nameOf, person } from '../../store/state.ts';
 import { blocked } from '../../store/blocked.ts';
 import { Lazy } from '../../ui/lazy.tsx';
-import { callsEnabled } from '../../components/loaders/calls.ts';
+import { callsEnabled } from '../../messaging/calls/entry.ts';
 import { asksGender, isRuleOffered, rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 import { usesFriends } from './friends.ts';

@@ -1,6 +1,6 @@
 // The bar at the bottom of a direct chat that is a message request, or whose peer the user has blocked.
 
-import { report, reportMessage } from '../../components/loaders/cases.ts';
+import { report, reportMessage } from '../../slots/reports.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { focusLog } from '../../messaging/messages/actions.tsx';

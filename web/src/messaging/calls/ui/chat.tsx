@@ -11,7 +11,7 @@ import { isAssistant, isBot, isMissedCall, type Dialog } from '../../../store/di
 import { me, nameOf, person } from '../../../store/state.ts';
 import { Icon } from '../../../ui/icons.tsx';
 import { openMenu } from '../../../ui/menu.tsx';
-import { callsEnabled, watchCall } from '../../../components/loaders/calls.ts';
+import { callsEnabled, watchCall } from '../entry.ts';
 import { activeCall, ongoingCalls } from '../state.ts';
 import { chatStrings as strings } from './chat-strings.ts';
 import './chat.css';

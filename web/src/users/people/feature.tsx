@@ -16,5 +16,5 @@ export const openShortcuts = () => show(import('../../app/settings/shortcuts.tsx
 /** openPerson opens a user's profile sheet. */
 export const openPerson = (id: string) =>
   show(
-    import('../../users/people/person.tsx').then(({ Person }) => () => <Person id={id} />),
+    import('./person.tsx').then(({ Person }) => () => <Person id={id} />),
   );

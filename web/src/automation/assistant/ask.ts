@@ -1,14 +1,14 @@
 // Lets other screens send a question to an assistant.
 
-import { call, type KithError } from '../api/socket.ts';
+import { call, type KithError } from '../../api/socket.ts';
 import type { GrantRequest } from '@kith/sdk/types';
-import { closeSheet } from '../ui/sheet.tsx';
-import { navigate, toAsk } from '../route.ts';
+import { closeSheet } from '../../ui/sheet.tsx';
+import { navigate, toAsk } from '../../route.ts';
 import { lastSeq } from '@kith/sdk/log';
-import { enqueue, lastError } from '../store/outbox.ts';
-import { log } from '../store/state.ts';
-import { scheduleSync } from '../store/sync.ts';
-import { assistantForScope } from '../store/assistants.ts';
+import { enqueue, lastError } from '../../store/outbox.ts';
+import { log } from '../../store/state.ts';
+import { scheduleSync } from '../../store/sync.ts';
+import { assistantForScope } from '../../store/assistants.ts';
 
 export type GrantScope = Omit<GrantRequest, 'assistant' | 'seconds'>;
 
@@ -27,7 +27,7 @@ export async function askAbout(grant: GrantScope, question: string) {
     const assistant = assistantForScope(grant.scope, assistants)?.user_id;
     if (!assistant) return navigate(toAsk());
     if (!agreed)
-      return (await import('../automation/assistant/consent.tsx')).askConsent(() => void askAbout(grant, question));
+      return (await import('./consent.tsx')).askConsent(() => void askAbout(grant, question));
     const conversation_id = await openAssistantChat(assistant);
     await call('Assistants.Grant', { ...grant, assistant });
     closeSheet();

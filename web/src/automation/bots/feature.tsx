@@ -2,10 +2,10 @@
 
 import type { Dialog } from '../../store/dialog.ts';
 
-export const loadBotStart = () => import('../../automation/bots/start.tsx');
+export const loadBotStart = () => import('./start.tsx');
 
 /** commandSender returns the click handler for the /commands in a message by `author`, if the chat has bots. */
 export const commandSender = (d: Dialog | undefined, author?: string) =>
   d?.info?.bots
-    ? async (command: string) => (await import('../../automation/bots/send.ts')).sendCommand(d, command, author)
+    ? async (command: string) => (await import('./send.ts')).sendCommand(d, command, author)
     : undefined;

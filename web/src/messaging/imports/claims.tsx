@@ -3,7 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { messagesOf } from '@kith/sdk/log';
 import { call, connected } from '../../api/socket.ts';
-import { loadImportedAuthors } from '../../components/loaders/imports.ts';
+import { loadImportedAuthors } from './entry.ts';
 import { perConversation } from '../../store/per-conversation.ts';
 import { log } from '../../store/state.ts';
 import { Lazy } from '../../ui/lazy.tsx';

@@ -1,10 +1,10 @@
 // Per-chat notification settings.
 
-import { mute, muteChoices, mutedUntilLabel, muteFor } from '../store/chat-settings.ts';
-import { Lazy } from '../ui/lazy.tsx';
-import { Select, Switch } from '../ui/rows.tsx';
-import { isMuted, type Dialog } from '../store/dialog.ts';
-import { t } from '../i18n/index.ts';
+import { mute, muteChoices, mutedUntilLabel, muteFor } from '../../store/chat-settings.ts';
+import { Lazy } from '../../ui/lazy.tsx';
+import { Select, Switch } from '../../ui/rows.tsx';
+import { isMuted, type Dialog } from '../../store/dialog.ts';
+import { t } from '../../i18n/index.ts';
 
 export const MuteSettings = ({ dialog: d }: { dialog: Dialog }) => (
   <>
@@ -12,7 +12,7 @@ export const MuteSettings = ({ dialog: d }: { dialog: Dialog }) => (
     {isMuted(d) && <MuteDuration dialog={d} />}
     {d.info?.large && !isMuted(d) && (
       <Lazy
-        load={() => import('../messaging/push/notify-all.tsx')}
+        load={() => import('../../messaging/push/notify-all.tsx')}
         name="NotifyAllSwitch"
         props={{ conversation_id: d.conversation_id! }}
         quiet

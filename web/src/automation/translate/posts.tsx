@@ -8,7 +8,7 @@ import type { MenuItem } from '../../ui/menu.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { dialog, me } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../../components/loaders/translate.ts';
+import { isRequested, isTranslatable, loadTranslationView } from './state.ts';
 
 interface TranslationTarget {
   under: number;

@@ -52,4 +52,4 @@ export const isTranscribable = (d: Dialog, body: Message['body']) =>
   mayLeaveServer(d, body) &&
   purposes.value.includes('transcription');
 
-export const loadTranslationView = () => import('../../automation/translate/view.tsx');
+export const loadTranslationView = () => import('./view.tsx');

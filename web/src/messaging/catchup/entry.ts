@@ -13,11 +13,11 @@ export const reminderDue = userResource({
 
 /** openMissed shows highlights of the messages after seq `after`, or of the unread messages by default. */
 export const openMissed = async (conversation: number, after?: number) =>
-  (await import('../../messaging/catchup/missed.tsx')).showMissed(conversation, after);
+  (await import('./missed.tsx')).showMissed(conversation, after);
 
 /**
  * openRemind opens the reminder sheet for a message. `at` is its send time, used to resolve relative dates
  * in `text`.
  */
 export const openRemind = async (conversation: number, seq: number, text = '', at = 0) =>
-  (await import('../../messaging/catchup/remind.tsx')).showReminderSheet(conversation, seq, text, at);
+  (await import('./remind.tsx')).showReminderSheet(conversation, seq, text, at);

@@ -2,12 +2,12 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { titleOf } from './store/titles.ts';
-import { load, save } from './store/persist.ts';
-import { laneOf, droppedCount, type OutboxItem } from './store/outbox.ts';
-import { dialog } from './store/state.ts';
-import { formatDateTime, t } from './i18n/index.ts';
-import { Icon } from './ui/icons.tsx';
+import { titleOf } from '../store/titles.ts';
+import { load, save } from '../store/persist.ts';
+import { laneOf, droppedCount, type OutboxItem } from '../store/outbox.ts';
+import { dialog } from '../store/state.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
+import { Icon } from '../ui/icons.tsx';
 
 /** OutboxWarning shows one expired change at a time, so that the user sees each before dismissing it. */
 export function OutboxWarning() {

@@ -1,12 +1,12 @@
 // Lazy-loads the sheets for cases.
 
-import type { Dialog } from '../../store/dialog.ts';
+import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import type { SendReportRequest } from '@kith/sdk/types';
 
 /** report opens the report sheet. */
 export const report = (target: ReportTarget, options?: ReportOptions) =>
-  void import('../../moderation/cases/report.tsx').then((m) => m.showReport(target, options));
+  void import('../moderation/cases/report.tsx').then((m) => m.showReport(target, options));
 
 /** reportMessage opens the report sheet for a message in a chat. */
 export const reportMessage = ({ conversation_id, info, side }: Dialog, { seq, by }: Message) =>
@@ -17,7 +17,7 @@ export const reportMessage = ({ conversation_id, info, side }: Dialog, { seq, by
 
 /** openOwnCase shows one of the user's reports or requests. Without an ID, it starts a support chat. */
 export const openOwnCase = (id?: number) =>
-  void import('../../moderation/help/own-case.tsx').then((m) => m.showOwnCase(id));
+  void import('../moderation/help/own-case.tsx').then((m) => m.showOwnCase(id));
 
 /** ReportTarget identifies the reported item. See SendReportRequest. */
 export type ReportTarget = Pick<

@@ -11,9 +11,9 @@ export const callsLoaded = signal(false);
 /** callsEnabled is true if the tenant offers calls. */
 export const callsEnabled = signal(false);
 
-export const loadChatCalls = () => import('../../messaging/calls/ui/chat.tsx');
+export const loadChatCalls = () => import('./ui/chat.tsx');
 
-const load = () => import('../../messaging/calls/incoming.ts');
+const load = () => import('./incoming.ts');
 
 /** Retry delay after a transient error, in ms. */
 const retryDelay = 2000;

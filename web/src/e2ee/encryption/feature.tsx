@@ -14,10 +14,10 @@ export const hasEncryptedChats = computed(() => [...dialogs.value.keys()].some(i
 /** mayHoldHistory reports whether this device may have encrypted messages, also of chats that the user has left. */
 export const mayHoldHistory = () => chatStates.value.size > 0 || (deviceState.value === 'starting' && hasEngineStore());
 
-export const loadOnlyCopy = () => import('../../e2ee/encryption/only-copy.tsx');
-export const loadChatScreens = () => import('../../e2ee/encryption/chat.tsx');
-export const loadFormerChat = () => import('../../e2ee/encryption/former.tsx');
-export const loadSecretActions = () => import('../../e2ee/encryption/secret.tsx');
+export const loadOnlyCopy = () => import('./only-copy.tsx');
+export const loadChatScreens = () => import('./chat.tsx');
+export const loadFormerChat = () => import('./former.tsx');
+export const loadSecretActions = () => import('./secret.tsx');
 
 /** canStartSecretChat reports whether to offer a secret chat with a user. */
 export const canStartSecretChat = (user?: string) =>
@@ -42,5 +42,5 @@ export function Lock({ dialog: { conversation_id } }: { dialog: Dialog }) {
 effect(() => {
   if (deviceState.value === 'ready' ? mayHoldHistory() : deviceState.value === 'locked' && hasLinkKey())
     // Starts the daily backup, and a new device's link and import. If offline, the next page load does.
-    import('../../e2ee/encryption/transfer.ts').catch(() => {});
+    import('./transfer.ts').catch(() => {});
 });

@@ -6,7 +6,7 @@ import { draftIn } from '../../store/drafts.ts';
 import { isAssistant, type Dialog } from '../../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 
-const loaded = signal<typeof import('../../automation/assistant/answers.tsx') | undefined>(undefined);
+const loaded = signal<typeof import('./answers.tsx') | undefined>(undefined);
 
 /**
  * answersModule returns the answer renderer, or undefined while it loads. Using Lazy would briefly blank
@@ -14,7 +14,7 @@ const loaded = signal<typeof import('../../automation/assistant/answers.tsx') | 
  */
 export function answersModule() {
   if (!loaded.value)
-    import('../../automation/assistant/answers.tsx').then(
+    import('./answers.tsx').then(
       (m) => {
         loaded.value = m;
       },

@@ -2,8 +2,8 @@
 
 import type { Imported } from '@kith/sdk/types';
 
-export const loadImportSheet = () => import('../../messaging/imports/import-sheet.tsx');
-export const loadImportedAuthors = () => import('../../messaging/imports/authors.tsx');
+export const loadImportSheet = () => import('./import-sheet.tsx');
+export const loadImportedAuthors = () => import('./authors.tsx');
 
 export const openImportedAuthor = async (conversation: number, imported: Imported) =>
   (await loadImportedAuthors()).openAuthor(conversation, imported);
