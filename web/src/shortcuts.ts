@@ -1,11 +1,14 @@
 // Global keyboard shortcuts. Components handle their own keys; app/settings/shortcuts.tsx shows the full list.
 
-import { openShortcuts } from './users/people/feature.tsx';
 import { navigate, route, toAsk, toChat, toChatAsLeft, toStaff, toTribe } from './route.ts';
 import { showsResults, focusSearch } from './store/search.ts';
 import { chats } from './store/state.ts';
 import { acceptsText, redirectTyping } from './ui/keyboard.ts';
+import { openSheet } from './ui/sheet.tsx';
 import { isBehindPanel } from './ui/side-panel.tsx';
+
+const openShortcuts = async (): Promise<void> =>
+  openSheet((await import('./app/settings/shortcuts.tsx')).ShortcutSheet);
 
 export function handleShortcut(event: KeyboardEvent) {
   if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement)

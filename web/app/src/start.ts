@@ -1,7 +1,9 @@
 // Connects the phone's features to the client, just before the client starts.
 
 import { Capacitor } from '@capacitor/core';
+import { h } from 'preact';
 import { nativeApp } from '../../src/api/platform.ts';
+import { contactsExtras, encountersExtras, newChatExtras, signInExtras } from '../../src/slots/native.ts';
 import { appName } from '../../src/store/branding.ts';
 import { ContactSync } from './contacts/settings.tsx';
 import { startContactSync } from './contacts/sync.ts';
@@ -35,7 +37,10 @@ export function startApp(server: Server, wasCleared: boolean) {
   app.share = share;
   app.takePhoto = takePhoto;
   app.errorText = (reason) => (reason === 'method_not_found' ? strings.serverProblems.serverOutdated : undefined);
-  app.slots = { signIn: ServerChoice, newChat: ScanRow, contacts: ContactSync, encounters: DetectionSwitch };
+  signInExtras.add(() => h(ServerChoice, {}));
+  newChatExtras.add(() => h(ScanRow, {}));
+  contactsExtras.add(() => h(ContactSync, {}));
+  encountersExtras.add(() => h(DetectionSwitch, {}));
 
   startLifecycle();
   requireCompatibleServer(server);

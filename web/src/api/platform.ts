@@ -4,7 +4,6 @@
 import type { SecretStorage } from '@kith/sdk';
 import type { OwnLiveResponseItem, PushAddress, PushAddressProvider } from '@kith/sdk/types';
 import type { ReadonlySignal } from '@preact/signals';
-import type { ComponentType } from 'preact';
 import type { PushPayload } from './push-payload.ts';
 
 export type { SecretStorage };
@@ -39,11 +38,7 @@ export interface NativeApp {
   loadStrings?(language: 'en' | 'ru' | 'zh'): void;
   /** Replaces the text of a server's error. */
   errorText?(reason: string): string | undefined;
-  /** The app's additions to the screens. */
-  slots?: Partial<Record<SlotName, ComponentType>>;
 }
-
-export type SlotName = 'signIn' | 'newChat' | 'contacts' | 'encounters';
 
 /** A PushDevice receives and displays push notifications. */
 export interface PushDevice {

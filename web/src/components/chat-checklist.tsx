@@ -9,8 +9,8 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
-import { Lock } from '../e2ee/encryption/feature.tsx';
 import { VirtualRows } from '../ui/virtual-rows.tsx';
+import { Lock } from './lock.tsx';
 
 interface ChatChecklistProps {
   among: Dialog[];

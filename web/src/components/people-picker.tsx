@@ -13,8 +13,8 @@ import { t } from '../i18n/index.ts';
 import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
 import { hasDirectory, searchDirectory } from '../store/directory.ts';
 import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
-import { hasEncryptedChats } from '../e2ee/encryption/feature.tsx';
 import { VirtualRows, type RowProps } from '../ui/virtual-rows.tsx';
+import { hasEncryptedChats } from '../store/encrypted-history.ts';
 
 /** maxNameWords is the longest text that is taken for a name, in words. */
 const maxNameWords = 3;

@@ -11,10 +11,10 @@ export const isSpambot = (text: string) => /^@?spambot$/i.test(text.trim());
 export const SpambotRow = () => (
   <li>
     <a class="name-row" href={toSettings('status')} data-item tabIndex={-1} onClick={closeSheet}>
-      <GroupAvatar group={{ name: t.settingsPages.status }} />
+      <GroupAvatar group={{ name: t.accountStatus }} />
       <div class="grow">
         <p class="truncate">
-          <b>{t.settingsPages.status}</b>
+          <b>{t.accountStatus}</b>
         </p>
         <p class="small soft truncate">@spambot</p>
       </div>

@@ -1,12 +1,14 @@
-// Lazy-loads the sheets for cases.
+// The slot for reporting a user or content.
 
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import type { SendReportRequest } from '@kith/sdk/types';
+import { Slot } from '../slot.ts';
 
-/** report opens the report sheet. */
-export const report = (target: ReportTarget, options?: ReportOptions) =>
-  void import('../moderation/cases/report.tsx').then((m) => m.showReport(target, options));
+/** Opens the report sheet. */
+export const reportSheets = new Slot<[target: ReportTarget, options?: ReportOptions], Promise<void>>();
+
+export const report = (target: ReportTarget, options?: ReportOptions): void => void reportSheets.first(target, options);
 
 /** reportMessage opens the report sheet for a message in a chat. */
 export const reportMessage = ({ conversation_id, info, side }: Dialog, { seq, by }: Message) =>
@@ -14,10 +16,6 @@ export const reportMessage = ({ conversation_id, info, side }: Dialog, { seq, by
     { conversation_id, seq },
     { author: by, inTribe: Boolean(info?.parent_id), hasEarlier: true, isRequest: side === 'ASKED' },
   );
-
-/** openOwnCase shows one of the user's reports or requests. Without an ID, it starts a support chat. */
-export const openOwnCase = (id?: number) =>
-  void import('../moderation/help/own-case.tsx').then((m) => m.showOwnCase(id));
 
 /** ReportTarget identifies the reported item. See SendReportRequest. */
 export type ReportTarget = Pick<

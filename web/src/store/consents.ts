@@ -1,6 +1,7 @@
 // The server's consent purposes, and whether the user has consented to each.
 
 import type { ConsentItem } from '@kith/sdk/types';
+import { computed } from '@preact/signals';
 import { userResource, type Action } from './resource.ts';
 
 /** applyAction optimistically applies a pending action to the consents. */
@@ -16,3 +17,9 @@ export const consents = userResource<readonly ConsentItem[]>({
   events: ['ConsentGiven', 'ConsentWithdrawn'],
   fetcher: async (call) => (await call('Consents.List', {})).consents ?? [],
 });
+
+/**
+ * purposes lists the server's consent purposes. It includes "translation" and "transcription" only if
+ * those features are available.
+ */
+export const purposes = computed(() => consents.value.map((c) => c.purpose));

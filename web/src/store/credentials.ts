@@ -1,9 +1,6 @@
 // The user's credentials. Every device tracks them so that it can warn about suspicious activity.
 
-import { effect } from '@preact/signals';
-import { connected } from '../api/socket.ts';
 import type { ListCredentialsResponse } from '@kith/sdk/types';
-import { route } from '../route.ts';
 import { userResource } from './resource.ts';
 
 export const ownCredentials = userResource<ListCredentialsResponse>({
@@ -31,22 +28,3 @@ export function parseSignInLink(address: string): { ticket: string; recipient?: 
   const [, ticket, recipient] = /#\/settings\/devices\/([\w-]+)(?:\/(age1\w+))?$/.exec(address) ?? [];
   return ticket ? { ticket, recipient } : undefined;
 }
-
-effect(() => {
-  const requested =
-    route.value &&
-    (location.hash.startsWith(signUpRoute) ||
-      location.hash === reclaimedRoute ||
-      parseSignInLink(location.hash) ||
-      location.search.includes('state='));
-  if (
-    (ownCredentials.value.unusual ||
-      ownCredentials.value.reset_at ||
-      ownCredentials.value.new_number ||
-      ownCredentials.value.former ||
-      ownCredentials.value.reclaim ||
-      requested) &&
-    connected.value
-  )
-    void import('../identity/accounts/prompts.ts').then((m) => m.showAccountPrompts());
-});

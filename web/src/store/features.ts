@@ -9,6 +9,7 @@ import { nearbyEnabled } from './nearby.ts';
 import { tribes } from './state.ts';
 import { onEvent } from './sync.ts';
 import { serverUrl } from '../api/platform.ts';
+import { purposes } from './consents.ts';
 
 export type Feature =
   | 'friends'
@@ -63,3 +64,6 @@ export const hasTribesTab = computed(() => offers('tribes') || tribes.value.leng
  * button above the chat list opens the section.
  */
 export const hasAskTab = computed(() => assistants().length > 0 && !(hasTribesTab.value && nearbyEnabled.value));
+
+/** The server lists the `listed_page` consent purpose only if discovery is enabled. */
+export const discoveryEnabled = computed(() => !purposes.value.length || purposes.value.includes('listed_page'));

@@ -87,3 +87,6 @@ export function layout(items: AlbumItem[], words: boolean): Layout {
   const width = Math.round(within(words ? room.withWords : room.least, wanted, room.width));
   return { width, ratio: Math.max(ratio, width / room.height), rows };
 }
+
+/** isAlbum reports whether a post is a photo album. */
+export const isAlbum = (c?: Content): boolean => Boolean(c?.text?.entities?.some((e) => e.type === 'album'));

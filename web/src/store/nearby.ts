@@ -73,10 +73,6 @@ export const reporting = computed(() =>
   Boolean(connected.value && nearby.value?.here && fresh.value.has(nearby.value)),
 );
 
-effect(() => {
-  if (reporting.value) import('../location/nearby/tracking.ts').catch(() => {});
-}); // If tracking fails to load, the user stays visible in their last area.
-
 /** Incrementing `turn` cancels all in-flight location requests. */
 export const fixes = { turn: 0 };
 

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import type { Listener } from '@kith/sdk/connection';
 import { expect, it, vi } from 'vitest';
+import { mentionResolvers } from './slots.ts';
 
 const connected = signal(false);
 let lossy = true;
@@ -29,7 +30,7 @@ vi.doMock('@kith/sdk/connection', async (original) => ({
 }));
 vi.doMock('@kith/sdk/uploads', () => ({ createOutboxUploader: () => () => {} }));
 const withTypedMentions = vi.fn();
-vi.doMock('../messaging/messages/typed-mentions.ts', () => ({ withTypedMentions }));
+mentionResolvers.add(withTypedMentions);
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
 /** A read returns its snapshot only when this promise resolves. */

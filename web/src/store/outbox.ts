@@ -7,6 +7,7 @@ import { signal } from '@preact/signals';
 import { kith } from '../api/client.ts';
 import { perConversation } from './per-conversation.ts';
 import { load, save } from './persist.ts';
+import { errorPrompts, mentionResolvers } from './slots.ts';
 
 export { isProtective, laneOf, makesMessage, uploading, type OutboxItem, type PendingFile } from '@kith/sdk';
 
@@ -100,15 +101,13 @@ function resolveMentions(item: OutboxItem): Promise<object> | undefined {
     return undefined;
   const { request } = item as OutboxItem<'Messages.Send'>;
   if (item.isCopy || !request.content || !textOf(request.content).text?.includes('@')) return undefined;
-  const content = import('../messaging/messages/typed-mentions.ts')
-    .then((m) => m.withTypedMentions(request.conversation_id!, request.content!))
-    .catch((error: KithError) => {
-      const failures = (lookupFailures.get(item) ?? 0) + 1;
-      lookupFailures.set(item, failures);
-      if (error.retryable && failures < maxLookupFailures) throw error; // The outbox tries the item again.
-      return request.content; // The message matters more than its notification.
-    });
-  return content.then((content) => ({ ...request, content }));
+  const content = mentionResolvers.first(request.conversation_id!, request.content)?.catch((error: KithError) => {
+    const failures = (lookupFailures.get(item) ?? 0) + 1;
+    lookupFailures.set(item, failures);
+    if (error.retryable && failures < maxLookupFailures) throw error; // The outbox tries the item again.
+    return request.content; // The message matters more than its notification.
+  });
+  return content?.then((content) => ({ ...request, content }));
 }
 
 const hasText = ({ method }: OutboxItem) => method === 'Messages.Send' || method === 'Polls.Create';
@@ -140,8 +139,7 @@ function onFailure(item: OutboxItem, error: KithError, isAwaited: boolean): Outb
   if (mayBeSent(item)) warn(item);
   else if (error.code !== 'not_found' || !/^Files\.Delete$|\.MarkRead$/.test(item.method))
     lastError.value = error.message; // Deleting or reading what is gone is not an error.
-  if (error.code === 'too_large')
-    import('../billing/premium/prompts.tsx').then((m) => m.offerHigherLimit(error)).catch(() => {});
+  errorPrompts.all(error);
   return undefined;
 }
 

@@ -7,8 +7,8 @@ import { connected } from '../api/socket.ts';
 import { isAssistant, isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon } from './icons.tsx';
-import { Lazy } from './lazy.tsx';
 import { hue, initials } from '@kith/sdk/avatar';
+import { Slot } from '../slot.ts';
 
 export { hue };
 
@@ -28,7 +28,9 @@ interface AvatarProps {
   children?: ComponentChildren;
 }
 
-const photos = () => import('../messaging/files/avatar-photo.tsx');
+/** Slots for the uploaded photo of a user and of a group. */
+export const personPhotos = new Slot<[user: string, file: string]>();
+export const groupPhotos = new Slot<[conversation: number, file: string]>();
 
 /** Avatar is hidden from screen readers, so callers must show the name next to it. */
 export function Avatar({ id, name, image, size, shape, here, children }: AvatarProps) {
@@ -56,9 +58,7 @@ export function Avatar({ id, name, image, size, shape, here, children }: AvatarP
       ) : (
         initials(name)
       )}
-      {image?.startsWith('kith-') && (
-        <Lazy load={photos} name="AvatarPhoto" props={{ user: String(id), file: image }} quiet />
-      )}
+      {image?.startsWith('kith-') && personPhotos.first(String(id), image)}
       {children}
     </span>
   );
@@ -121,7 +121,7 @@ interface GroupAvatarProps {
 export function GroupAvatar({ group: { conversation_id = 0, type, name = '', photo }, size }: GroupAvatarProps) {
   return (
     <Avatar id={conversation_id} name={name} size={size} shape={type === 'TRIBE' ? 'tribe' : 'group'}>
-      {photo && <Lazy load={photos} name="GroupPhoto" props={{ conversation_id, file: photo }} quiet />}
+      {photo && groupPhotos.first(conversation_id, photo)}
     </Avatar>
   );
 }

@@ -47,6 +47,24 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
 
 const loaded = signal<ReadonlyMap<string, ComponentType>>(new Map());
 
+/**
+ * lazyModule returns a function that starts loading a module, and returns the module once it has loaded. A component
+ * that calls the function rerenders at that time.
+ */
+export function lazyModule<M>(load: () => Promise<M>): () => M | undefined {
+  const module = signal<M | undefined>(undefined);
+  return () => {
+    if (!module.value)
+      load().then(
+        (m) => {
+          module.value = m;
+        },
+        () => {}, // The next call retries.
+      );
+    return module.value;
+  };
+}
+
 // Show a toast if a dynamic import, such as a menu or sheet, fails and no caller handles the error.
 let unloaded: unknown;
 addEventListener('vite:preloadError', (event) => {

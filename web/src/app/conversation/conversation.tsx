@@ -1,12 +1,10 @@
 // The chat screen: header, pinned message, history, typing indicator and composer.
 
 import { useEffect } from 'preact/hooks';
+import type { VNode } from 'preact';
 import { connected } from '../../api/socket.ts';
-import { loadBotStart } from '../../automation/bots/feature.tsx';
-import { callsEnabled, loadChatCalls } from '../../messaging/calls/entry.ts';
-import { loadChatScreens, Lock } from '../../e2ee/encryption/feature.tsx';
 import { chatStates, deviceState, isRefused, isSecret } from '../../store/encryption.ts';
-import { isBot, isService, type Dialog } from '../../store/dialog.ts';
+import { isService, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { person } from '../../store/state.ts';
 import { titleOf } from '../../store/titles.ts';
@@ -24,19 +22,26 @@ import { useLimitedIn } from '../../store/sanctions.ts';
 import { chatSearch, openChatSearch } from '../../store/chat-search.ts';
 import { showsResults } from '../../store/search.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../../automation/translate/state.ts';
 import { may } from '../../store/permissions.ts';
 import { useAutoDelete } from '../../components/autodelete.ts';
 import { selectedIn } from '../../messaging/messages/selection.ts';
 import { Composer } from '../../messaging/messages/composer.tsx';
 import { History } from '../../messaging/messages/history.tsx';
 import { fetchScheduled, countScheduled, scheduledIn } from '../../messaging/messages/schedule.ts';
-import { ImportClaims } from '../../messaging/imports/claims.tsx';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
 import { composesInThread, ThreadsBar } from '../../messaging/messages/thread-link.tsx';
 import { TypingIndicator } from '../../messaging/messages/typing.tsx';
 import { draftIn } from '../../store/drafts.ts';
 import { unsentDrafts } from '../../store/unsent-drafts.ts';
+import { Lock } from '../../components/lock.tsx';
+import {
+  chatBars,
+  chatButtons,
+  chatNotices,
+  composerNotices,
+  composerReplacements,
+  limitedNotices,
+} from '../../slots/chat.ts';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const title = titleOf(d);
@@ -45,7 +50,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const seconds = useAutoDelete(conversation).value;
   const placed = useOnMap(d);
   const encrypted = isEncrypted(conversation);
-  const { timer, block, newMembers } = chatStates.value.get(conversation) ?? {};
+  const { block } = chatStates.value.get(conversation) ?? {};
   const hasEnded = block?.reason === 'closed' || isRefused(conversation);
   const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
   const openThread = route.value.at === 'chat' ? route.value.thread : undefined;
@@ -71,7 +76,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
             <p class="small soft truncate">{about(d)}</p>
           </span>
         </a>
-        {callsEnabled.value && <Lazy load={loadChatCalls} name="CallButtons" props={{ dialog: d }} quiet />}
+        {chatButtons.render(d)}
         <button
           class="icon"
           aria-label={t.searchHere}
@@ -85,14 +90,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         </button>
       </header>
       <Search conversation={conversation} seq={seq} />
-      {callsEnabled.value && d.info?.type === 'GROUP' && !d.info.large && (
-        <Lazy load={loadChatCalls} name="JoinCallBar" props={{ dialog: d }} quiet />
-      )}
+      {chatBars.render(d)}
       {!encrypted && <PinnedBar conversation={conversation} />}
       <ThreadsBar chat={conversation} open={openThread} />
-      {d.info?.type === 'GROUP' && d.info.role === 'OWNER' && !encrypted && (
-        <ImportClaims key={conversation} conversation={conversation} />
-      )}
       {d.info?.username && (
         <p class="chat-notice small soft" role="status">
           <Icon name="globe" small />
@@ -125,10 +125,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           {t.deletesAfter(formatDuration(seconds))}
         </p>
       ) : null}
-      {timer ? <Lazy load={loadChatScreens} name="SecretTimerNotice" props={{ seconds: timer }} quiet /> : null}
-      {isRequested(d) && isTranslatable(d) && (
-        <Lazy load={loadTranslationView} name="TranslationBanner" props={{ conversation }} quiet />
-      )}
+      {chatNotices.render(d)}
       <History key={conversation} dialog={d} seq={seq} />
       <TypingIndicator conversation={conversation}>
         {!encrypted && <ScheduledButton conversation={conversation} />}
@@ -137,10 +134,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {!d.side && d.state?.request_pending && (
         <Lazy load={side} name="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
       )}
-      {newMembers?.length ? <Lazy load={loadChatScreens} name="NewMembers" props={{ conversation }} /> : null}
-      {encrypted && d.side !== 'CLOSED' && (
-        <Lazy load={loadChatScreens} name="SendingNotice" props={{ dialog: d }} quiet />
-      )}
+      {composerNotices.render(d)}
       {unsentDrafts.value.has(conversation) && (
         <Lazy load={unsentText} name="UnsentDraft" props={{ conversation }} quiet />
       )}
@@ -158,26 +152,8 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         composesInThread(conversation).value ||
         (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer && person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
-      ) : isBot(d.peer) && !d.state?.last ? (
-        <Lazy load={loadBotStart} name="BotStartBar" props={{ dialog: d }} />
-      ) : may(d, 'send') ? (
-        <ComposerUnlessLimited key={conversation} dialog={d} />
-      ) : isService(d) ? (
-        <Lazy
-          load={() => import('../../moderation/service/chat.tsx')}
-          name="ServiceFooter"
-          props={{ dialog: d }}
-          quiet
-        />
-      ) : d.info?.custom_rights ? (
-        <Lazy
-          load={() => import('../../chats/groups/restriction.tsx')}
-          name="RestrictionNotice"
-          props={{ dialog: d }}
-          quiet
-        />
       ) : (
-        <p class="closed small soft">{t.onlyAdmins}</p>
+        (composerReplacements.first(d) ?? <ComposerOrReason dialog={d} />)
       )}
     </section>
   );
@@ -190,10 +166,24 @@ function Search(props: { conversation: number; seq?: number }) {
   return showsResults.value ? <Lazy load={load} name="ListSearchMarks" props={props} quiet /> : null;
 }
 
+/** ComposerOrReason renders the composer, or the reason why the user may not write. */
+function ComposerOrReason({ dialog: d }: { dialog: Dialog }): VNode {
+  if (may(d, 'send')) return <ComposerUnlessLimited key={d.conversation_id} dialog={d} />;
+  if (d.info?.custom_rights)
+    return (
+      <Lazy
+        load={() => import('../../chats/groups/restriction.tsx')}
+        name="RestrictionNotice"
+        props={{ dialog: d }}
+        quiet
+      />
+    );
+  return <p class="closed small soft">{t.onlyAdmins}</p>;
+}
+
 function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {
   const limited = useLimitedIn(d.conversation_id!, d.peer ? d.state?.last?.seq : undefined);
-  if (limited) return <Lazy load={() => import('../../moderation/sanctions/notice.tsx')} name="LimitedFooter" quiet />;
-  return <Composer dialog={d} />;
+  return (limited && limitedNotices.first()) || <Composer dialog={d} />;
 }
 
 const hasComposer = (d: Dialog) => may(d, 'send') && !(d.peer && person(d.peer).gone);

@@ -1,8 +1,8 @@
 // The side panel with a chat's details: its profile card and main actions, then its settings and members.
 
 import { useEffect } from 'preact/hooks';
+import type { VNode } from 'preact';
 import { titleOf } from '../../store/titles.ts';
-import { isSecret } from '../../store/encryption.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
 import { SidePanel } from '../../ui/side-panel.tsx';
@@ -12,14 +12,15 @@ import { FollowerSettings } from '../../users/people/followers.tsx';
 import { PersonActions } from '../../users/people/actions.tsx';
 import { MuteSettings } from '../../chats/groups/mute-settings.tsx';
 import { toChat } from '../../route.ts';
-import { isSaved, isService, type Dialog } from '../../store/dialog.ts';
+import { isSaved, type Dialog } from '../../store/dialog.ts';
 import { me, person } from '../../store/state.ts';
 import { trackConversation } from '../../store/sync.ts';
 import { t } from '../../i18n/index.ts';
 import { CommonGroups } from '../../chats/groups/common-groups.tsx';
-import { AutoDelete, ChatActions, Encryption, encryptionRows, Files } from '../../chats/groups/detail-rows.tsx';
+import { AutoDelete, ChatActions, Files } from '../../chats/groups/detail-rows.tsx';
 import { Modes } from '../../chats/groups/modes.tsx';
 import { GroupHeader } from '../../chats/groups/header.tsx';
+import { detailsNotes, detailsPages, directChatSettings } from '../../slots/details.ts';
 
 export function Details({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
@@ -27,30 +28,17 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
   return (
     <SidePanel title={t.details} label={t.about(titleOf(d))} up={toChat(conversation)}>
       <div class="scroll">
-        <div class="page about">
-          {d.peer ? (
-            <Person dialog={d} peer={d.peer} />
-          ) : isService(d) ? (
-            <Lazy
-              load={() => import('../../moderation/service/chat.tsx')}
-              name="ServiceDetails"
-              props={{ dialog: d }}
-            />
-          ) : isSaved(d) ? (
-            <Saved dialog={d} />
-          ) : d.info?.page_of ? (
-            <Page dialog={d} of={d.info.page_of} />
-          ) : (
-            <Lazy
-              load={() => import('../../chats/groups/group-details.tsx')}
-              name="GroupDetails"
-              props={{ dialog: d }}
-            />
-          )}
-        </div>
+        <div class="page about">{detailsPages.first(d) ?? <Standard dialog={d} />}</div>
       </div>
     </SidePanel>
   );
+}
+
+function Standard({ dialog: d }: { dialog: Dialog }): VNode {
+  if (d.peer) return <Person dialog={d} peer={d.peer} />;
+  if (isSaved(d)) return <Saved dialog={d} />;
+  if (d.info?.page_of) return <Page dialog={d} of={d.info.page_of} />;
+  return <Lazy load={() => import('../../chats/groups/group-details.tsx')} name="GroupDetails" props={{ dialog: d }} />;
 }
 
 function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
@@ -65,11 +53,9 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
       </aside>
       <div class="sheet">
         <Rows>
-          <Encryption dialog={d} />
+          {detailsNotes.render(d)}
           <Files dialog={d} />
-          {isSecret(d.conversation_id) ? (
-            <Lazy load={encryptionRows} name="SecretChatRows" props={{ dialog: d }} quiet />
-          ) : (
+          {directChatSettings.first(d) ?? (
             <>
               <MuteSettings dialog={d} />
               <AutoDelete dialog={d} />

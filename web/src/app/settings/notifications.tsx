@@ -1,7 +1,6 @@
 // The notification settings page, with a switch for this browser and account-wide preferences.
 
 import { useSignal } from '@preact/signals';
-import { ServiceSwitches } from '../../moderation/service/switches.tsx';
 import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '@kith/sdk/types';
 import { Icon, Logo } from '../../ui/icons.tsx';
 import { Select, Radio, Rows, Switch } from '../../ui/rows.tsx';
@@ -21,6 +20,7 @@ import { strings } from '../../messaging/push/strings.ts';
 import { appName } from '../../store/branding.ts';
 import { hasTribesTab, offers, type Feature } from '../../store/features.ts';
 import { chats } from '../../store/state.ts';
+import { notificationSections } from '../../slots/settings.ts';
 
 export function Notifications() {
   const settings = push.value && (push.value.settings ?? {});
@@ -44,10 +44,7 @@ export function Notifications() {
           <h2>{strings.ofWhat}</h2>
           <Types settings={settings} />
           <PeopleSwitches settings={settings} />
-          <h2>{t.serviceChat}</h2>
-          <Rows>
-            <ServiceSwitches />
-          </Rows>
+          {notificationSections.render()}
           <h2>{strings.whatIsShown}</h2>
           <Rows>
             {(Object.keys(strings.previews) as PushSettingsPreview[]).map((preview) => (

@@ -1,16 +1,11 @@
 // The privacy settings page, with one row per rule.
 
-import { assistants } from '../../store/assistants.ts';
 import { session } from '../../api/session.ts';
-import { callsEnabled } from '../../messaging/calls/entry.ts';
 import { PreviewSetting } from '../../messaging/cards/preview-setting.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../../ui/rows.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
-import { ownShares } from '../../location/live/state.ts';
-import { nearbyEnabled } from '../../store/nearby.ts';
 import { formatNumber, language } from '../../i18n/index.ts';
-import { purposes } from '../../automation/translate/state.ts';
 import { isMinor } from '../../store/age.ts';
 import { FriendPolicySheet } from '../../users/people/friend-policy.tsx';
 import { BlockedUsers } from '../../users/people/blocked.tsx';
@@ -30,16 +25,14 @@ import {
 } from '../../users/people/rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../../identity/legal/guardian.tsx';
 import { strings as ofRights } from '../../identity/legal/strings.ts';
-import { AllowedInlineBots } from '../../automation/inline/settings.tsx';
 import { FrequentSetting } from '../../messaging/search/frequent.tsx';
-import { PaymentDataSetting } from '../../billing/payments/saved.tsx';
 import { nameOf, person } from '../../store/state.ts';
 import { strings } from '../../users/people/strings.ts';
 import { offers } from '../../store/features.ts';
 import { serverUrl } from '../../api/platform.ts';
+import { privacySections, thirdPartyRows } from '../../slots/settings.ts';
 
 export { ProfilePreview } from '../../users/people/profile-preview.tsx';
-export { ruleSheet };
 
 export function Privacy() {
   const wards = useWards();
@@ -96,11 +89,11 @@ export function Privacy() {
         )}
       </Rows>
       <FrequentSetting />
-      <AllowedInlineBots />
+      {privacySections.render()}
       <h2>{strings.beyond}</h2>
       <Rows>
         <PreviewSetting />
-        <PaymentDataSetting />
+        {thirdPartyRows.render()}
         <li>
           <a
             href={serverUrl(`/processors?tenant=${session()?.tenant}&language=${language.value}`)}
@@ -123,11 +116,7 @@ function applies(act: RuleAction) {
   if (!isRuleOffered(act)) return false;
   if (act === 'SEE_GENDER') return asksGender();
   if (act === 'FIND_BY_NAME') return ruleFor(act); // The server omits it if there is no member directory.
-  if (act === 'SEE_LIVE') return ownShares.value.max_seconds;
-  if (act === 'CALL' || act === 'CALL_DIRECTLY') return callsEnabled.value;
-  if (act === 'SHOW_TO_ASSISTANT')
-    return assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription');
-  return act !== 'SEE_NEARBY' || nearbyEnabled.value;
+  return true;
 }
 
 function Rule({ act }: { act: RuleAction }) {

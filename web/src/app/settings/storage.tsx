@@ -1,13 +1,14 @@
 // Storage settings: shows the size of the cache, and clears it.
 
 import { signal } from '@preact/signals';
-import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { eraseCache, savedPlaces } from '../../store/persist.ts';
 import { withUnsentWarning } from '../../identity/accounts/sign-out.tsx';
 import { formatBytes, t } from '../../i18n/index.ts';
+import { hasEncryptedChats } from '../../store/encrypted-history.ts';
+import { storageSections } from '../../slots/settings.ts';
 
 /** storageUsage is the browser's estimate in bytes, or 0 if unavailable. */
 export const storageUsage = signal(0);
@@ -49,13 +50,7 @@ export const StorageSettings = () => (
         </button>
       </li>
     </Rows>
-    {hasEncryptedChats.value && (
-      <Lazy
-        load={() => import('../../e2ee/encryption/storage.tsx')}
-        name="EncryptedStorage"
-        props={{ onFreed: estimateStorage }}
-      />
-    )}
+    {storageSections.render(estimateStorage)}
     <Lazy load={() => import('../../messaging/files/usage.tsx')} name="FileUsage" />
   </>
 );

@@ -1,7 +1,6 @@
 // Lets other screens send a question to an assistant.
 
 import { call, type KithError } from '../../api/socket.ts';
-import type { GrantRequest } from '@kith/sdk/types';
 import { closeSheet } from '../../ui/sheet.tsx';
 import { navigate, toAsk } from '../../route.ts';
 import { lastSeq } from '@kith/sdk/log';
@@ -9,8 +8,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
 import { scheduleSync } from '../../store/sync.ts';
 import { assistantForScope } from '../../store/assistants.ts';
-
-export type GrantScope = Omit<GrantRequest, 'assistant' | 'seconds'>;
+import type { GrantScope } from '../../slots/catch-up.ts';
 
 /** Prevents a double click from sending a second question, which would have no grant. */
 let asking = false;
@@ -26,8 +24,7 @@ export async function askAbout(grant: GrantScope, question: string) {
     const { assistants = [], agreed } = await call('Assistants.List', {});
     const assistant = assistantForScope(grant.scope, assistants)?.user_id;
     if (!assistant) return navigate(toAsk());
-    if (!agreed)
-      return (await import('./consent.tsx')).askConsent(() => void askAbout(grant, question));
+    if (!agreed) return (await import('./consent.tsx')).askConsent(() => void askAbout(grant, question));
     const conversation_id = await openAssistantChat(assistant);
     await call('Assistants.Grant', { ...grant, assistant });
     closeSheet();

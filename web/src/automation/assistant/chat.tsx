@@ -15,7 +15,6 @@ import { Composer } from '../../messaging/messages/composer.tsx';
 import { draftIn, maxTextLength } from '../../store/drafts.ts';
 import { History } from '../../messaging/messages/history.tsx';
 import { PinnedBar } from '../../messaging/messages/pins.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { isMessage } from '@kith/sdk/log';
 import { enqueue, lastError } from '../../store/outbox.ts';
@@ -28,6 +27,7 @@ import { Consent, askConsent, modelLocation } from './consent.tsx';
 import { GrantList, useGrants } from './grants.tsx';
 import { streamingAnswers } from './streaming.ts';
 import { assistant, catalog } from '../../store/assistants.ts';
+import { openPerson } from '../../slots/people.ts';
 import { answersModule } from './entry.tsx';
 import { strings } from './strings.ts';
 

@@ -1,27 +1,16 @@
 // Assistant support for ordinary chats.
 
-import { signal } from '@preact/signals';
 import type { TextEntity } from '@kith/sdk/types';
 import { draftIn } from '../../store/drafts.ts';
 import { isAssistant, type Dialog } from '../../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
-
-const loaded = signal<typeof import('./answers.tsx') | undefined>(undefined);
+import { lazyModule } from '../../ui/lazy.tsx';
 
 /**
  * answersModule returns the answer renderer, or undefined while it loads. Using Lazy would briefly blank
  * the message.
  */
-export function answersModule() {
-  if (!loaded.value)
-    import('./answers.tsx').then(
-      (m) => {
-        loaded.value = m;
-      },
-      () => {},
-    ); // Answers are shown as plain text until the module loads.
-  return loaded.value;
-}
+export const answersModule = lazyModule(() => import('./answers.tsx'));
 
 /** mentionedAssistant returns the ID of the first assistant mentioned in `entities`, if any. */
 export const mentionedAssistant = (entities?: readonly TextEntity[]) =>

@@ -1,7 +1,6 @@
 // The Ask section: the catch-up overview and the assistants. If the server has no assistants, only the
 // overview is shown.
 
-import Overview from '../../messaging/catchup/overview.tsx';
 import { directWith } from '../../store/directs.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
@@ -11,6 +10,7 @@ import { route, toAsk } from '../../route.ts';
 import { isAssistant } from '../../store/dialog.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { assistants } from '../../store/assistants.ts';
+import { askOverviews } from '../../slots/catch-up.ts';
 import { strings } from './strings.ts';
 
 const overview = 'overview';
@@ -65,9 +65,7 @@ export function AskSection() {
             </a>
             <h1 class="headline">{listed ? strings.overview : t.highlights}</h1>
           </header>
-          <div class="scroll">
-            <Overview />
-          </div>
+          <div class="scroll">{askOverviews.first()}</div>
         </section>
       )}
     </>

@@ -1,11 +1,78 @@
-// The only bot code in the initial bundle.
+// Bots: their buttons, commands, invoices and profiles, and the user's own bots.
 
-import type { Dialog } from '../../store/dialog.ts';
+import { stringsOf } from '../../i18n/strings.ts';
+import { composerButtons, composerReplacements, firstSteps, lastRows } from '../../slots/chat.ts';
+import { adminConfirmations } from '../../slots/details.ts';
+import { commandHandlers, messageButtons, messageContents } from '../../slots/message.ts';
+import { automatedProfileRows, botLinkScreens } from '../../slots/people.ts';
+import { settingsPages } from '../../slots/settings.ts';
+import { isBot } from '../../store/dialog.ts';
+import { Lazy, lazyModule } from '../../ui/lazy.tsx';
+import type { Strings } from './i18n/en.ts';
 
-export const loadBotStart = () => import('./start.tsx');
+const strings = stringsOf<Strings>('automation/bots');
 
-/** commandSender returns the click handler for the /commands in a message by `author`, if the chat has bots. */
-export const commandSender = (d: Dialog | undefined, author?: string) =>
-  d?.info?.bots
-    ? async (command: string) => (await import('./send.ts')).sendCommand(d, command, author)
-    : undefined;
+const loadStart = () => import('./start.tsx');
+const loadProfile = () => import('./profile.tsx');
+const ownModule = lazyModule(() => import('./own.ts'));
+
+firstSteps.add(({ peer }) => isBot(peer) && <Lazy load={loadStart} name="BotIntro" props={{ id: peer! }} quiet />);
+
+composerReplacements.add(
+  (dialog) =>
+    isBot(dialog.peer) && !dialog.state?.last && <Lazy load={loadStart} name="BotStartBar" props={{ dialog }} />,
+);
+
+botLinkScreens.add((id, parameter) => <Lazy load={loadStart} name="BotDeepLink" props={{ id, parameter }} />);
+
+lastRows.add(
+  (dialog, rows) =>
+    isBot(dialog.peer) && <Lazy load={() => import('./draft.tsx')} name="BotDraft" props={{ dialog, rows }} quiet />,
+);
+
+composerButtons.add(
+  (dialog, field) =>
+    dialog.info?.bots && (
+      <Lazy load={() => import('./composer.tsx')} name="BotControls" props={{ dialog, field }} quiet />
+    ),
+);
+
+commandHandlers.add(
+  (dialog, author) =>
+    dialog.info?.bots && (async (command) => (await import('./send.ts')).sendCommand(dialog, command, author)),
+);
+
+messageContents.add((dialog, message) => {
+  const { invoice, payment_receipt } = message.body.content ?? {};
+  return (
+    (invoice || payment_receipt) && (
+      <div class="embed">
+        <Lazy load={() => import('./payment-message.tsx')} name="PaymentMessage" props={{ dialog, message }} quiet />
+      </div>
+    )
+  );
+});
+
+messageButtons.add(
+  (dialog, message) =>
+    message.body.markup?.kind === 'INLINE_KEYBOARD' && (
+      <Lazy load={() => import('./keyboard.tsx')} name="InlineKeyboard" props={{ dialog, message }} quiet />
+    ),
+);
+
+automatedProfileRows.add(
+  (id) => isBot(id) && <Lazy key={id} load={loadProfile} name="BotProfileRows" props={{ id }} quiet />,
+);
+
+adminConfirmations.add((user, appoint) => isBot(user) && loadProfile().then((m) => m.confirmBotAdmin(appoint)));
+
+settingsPages.tools.add(() => {
+  const own = ownModule()?.ownBots.value;
+  return {
+    name: 'bots',
+    title: strings.settingsTitle,
+    icon: 'bot',
+    view: <Lazy load={() => import('./settings.tsx')} name="MyBots" />,
+    isHidden: !own?.enabled && !own?.bots,
+  };
+});

@@ -7,11 +7,11 @@ import type { BotInfo, BotSettings } from '@kith/sdk/types';
 import { t } from '../../i18n/index.ts';
 import { fetchProfiles } from '../../store/sync.ts';
 import { Switch } from '../../ui/rows.tsx';
-import { PremiumHint } from '../../billing/premium/prompts.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { ownBots } from './own.ts';
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
+import { limitHints } from '../../slots/limits.ts';
 import { showToken } from './token.tsx';
 
 /** The server's limit, in characters. */
@@ -100,7 +100,7 @@ export function BotForm({ bot }: { bot?: BotInfo }) {
         <p class="small error-text" role="alert">
           {error.value}
         </p>
-        {!bot && bots.length >= max_bots && <PremiumHint limit="max_bots" />}
+        {!bot && bots.length >= max_bots && limitHints.render('max_bots')}
         <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}

@@ -5,7 +5,6 @@ import { useSignal } from '@preact/signals';
 import { call, type KithError } from '../../api/socket.ts';
 import type { ConsentItem, Processor } from '@kith/sdk/types';
 import { confirmTransfer } from '../../slots/cross-border.ts';
-import { requirePremium } from '../../billing/premium/prompts.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { Select } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
@@ -17,6 +16,7 @@ import { useReviewers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';
 import { serverUrl } from '../../api/platform.ts';
+import { paywalls } from '../../slots/limits.ts';
 
 /** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
 export const errorMessage = (error: unknown) => (error as KithError).message || strings.noConnection;
@@ -32,7 +32,7 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
   };
   try {
     const wholeChat = !what.includes('/');
-    if ((voice || wholeChat) && !(await requirePremium(voice ? 'transcription' : 'translation'))) return;
+    if ((voice || wholeChat) && (await paywalls.first(voice ? 'transcription' : 'translation')) === false) return;
     const [{ consents }, { translator, transcriber, languages = [] }] = await Promise.all([
       call('Consents.List', {}),
       fetchOffer(),

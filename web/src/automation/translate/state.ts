@@ -1,18 +1,11 @@
-// Tracks which chats and messages to translate or transcribe. This is the only translation module in the
-// initial bundle.
+// Tracks which chats and messages to translate or transcribe. This module is in the initial bundle.
 
-import { computed, signal } from '@preact/signals';
+import { signal } from '@preact/signals';
 import type { Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { load } from '../../store/persist.ts';
 import type { Message } from '@kith/sdk/log';
-import { consents } from '../../store/consents.ts';
-
-/**
- * purposes lists the server's consent purposes. It includes "translation" and "transcription" only if
- * those features are available.
- */
-export const purposes = computed(() => consents.value.map((c) => c.purpose));
+import { purposes } from '../../store/consents.ts';
 
 /**
  * requested contains "<conversation>/<seq>" for single messages, "<conversation>/<seq>/audio" for

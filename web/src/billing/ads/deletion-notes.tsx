@@ -1,16 +1,11 @@
-// What deleting the account does to the user's money.
+// What deleting the account does to the user's ads.
 
-import { premium } from '../../store/premium.ts';
 import { accountDeletionNotes } from './money.ts';
 import { ownAds } from './own.ts';
-import { strings } from '../premium/strings.ts';
 
-export function DeletionNotes() {
+export function AdDeletionNotes() {
   const { items = [], deleted = [] } = ownAds.value;
-  const { state, active } = premium.value;
-  const subscribed = state && state !== 'AWAITING_CHECKOUT';
   const notes = accountDeletionNotes([...items, ...deleted]);
-  if (subscribed || active) notes.unshift(subscribed ? strings.endsWithAccount : strings.lostWithAccount);
   return (
     <>
       {notes.map((note, i) => (

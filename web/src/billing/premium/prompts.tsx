@@ -2,6 +2,7 @@
 
 import { call, type KithError } from '../../api/socket.ts';
 import type { GetPremiumResponse, PremiumLimit } from '@kith/sdk/types';
+import type { VNode } from 'preact';
 import { formatBytes, formatNumber } from '../../i18n/index.ts';
 import { toSettings } from '../../route.ts';
 import { lastError } from '../../store/outbox.ts';
@@ -55,4 +56,12 @@ export function PremiumHint({ limit }: { limit: string }) {
       </a>
     </p>
   ) : null;
+}
+
+/** PremiumDeletionNote says what deleting the account does to the user's subscription. */
+export function PremiumDeletionNote(): VNode | null {
+  const { state, active } = premium.value;
+  const subscribed = state && state !== 'AWAITING_CHECKOUT';
+  if (!subscribed && !active) return null;
+  return <p class="small">{subscribed ? strings.endsWithAccount : strings.lostWithAccount}</p>;
 }

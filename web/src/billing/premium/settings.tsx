@@ -8,12 +8,12 @@ import type { GetPremiumResponse } from '@kith/sdk/types';
 import { cachedFormatter, t } from '../../i18n/index.ts';
 import { formatMoney } from '../../i18n/money.ts';
 import { lastError } from '../../store/outbox.ts';
-import { purposes } from '../../automation/translate/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { formatLimit } from './prompts.tsx';
 import { premium } from '../../store/premium.ts';
+import { purposes } from '../../store/consents.ts';
 import { strings } from './strings.ts';
 
 /** billingTimeout (ms) exceeds the server's wait for the payment provider. */

@@ -5,7 +5,6 @@ import { mayBeSent } from '@kith/sdk';
 import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';
-import { hasEncryptedChats, loadChatScreens, Lock } from '../../e2ee/encryption/feature.tsx';
 import {
   hasPosts,
   isMuted,
@@ -32,7 +31,7 @@ import { remembered, useScrollMemory } from '../../ui/remembered.ts';
 import { openSheet } from '../../ui/sheet.tsx';
 import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { truncate } from '../../components/text/preview.ts';
-import { navigate, route, toAsk, toChat, toChatAsLeft } from '../../route.ts';
+import { navigate, route, toChat, toChatAsLeft } from '../../route.ts';
 import {
   showsResults,
   endSearch,
@@ -48,11 +47,11 @@ import { chatMenu } from './menu.ts';
 import { importedName, titleOf } from '../../store/titles.ts';
 import { useReadThrough, wasRead, Ticks } from '../../components/read-status.tsx';
 import { typingIn } from './typing.ts';
-import { assistants } from '../../store/assistants.ts';
-import { hasAskTab } from '../../store/features.ts';
 import { hasUnread, unreadThreads } from '../../store/tribe-activity.ts';
 import { unsentDrafts } from '../../store/unsent-drafts.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
+import { Lock } from '../../components/lock.tsx';
+import { chatListButtons, chatListNotices, chatListPlaceholders } from '../../slots/chat-list.ts';
 
 const kinds = {
   all: () => true,
@@ -103,7 +102,7 @@ export function Chats() {
           </button>
         )}
         <h1 class="grow">{t[place]}</h1>
-        {!hasAskTab.value && <AskLink />}
+        {chatListButtons.render()}
         <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
           <Icon name="folder" />
         </button>
@@ -138,7 +137,7 @@ export function Chats() {
           ))}
         </div>
       )}
-      {hasEncryptedChats.value && !searching.value && <Lazy load={loadChatScreens} name="EncryptionPrompt" quiet />}
+      {!searching.value && chatListNotices.render()}
       {place === 'chats' && !showsResults.value && sizes.requests > 0 && (
         <RequestsRow
           count={sizes.requests}
@@ -196,17 +195,6 @@ function ChatRows({ dialogs }: { dialogs: readonly Dialog[] }) {
         </li>
       )}
     </VirtualRows>
-  );
-}
-
-/** AskLink replaces the Ask tab. Without an assistant, that section has only highlights and reminders. */
-function AskLink() {
-  const hasAssistant = assistants().length > 0;
-  const name = hasAssistant ? t.ask : t.highlights;
-  return (
-    <a class="icon" href={toAsk()} aria-label={name} title={name}>
-      <Icon name={hasAssistant ? 'ask' : 'clock'} />
-    </a>
   );
 }
 
@@ -300,10 +288,7 @@ function SearchField({ first }: { first?: Dialog }) {
 export const openNewChat = async () => openSheet((await import('../groups/new.tsx')).NewChat);
 
 function EmptyList({ some }: { some: boolean }) {
-  if (!some)
-    return hasSynced() && !hasUnavailableChats.value ? (
-      <Lazy load={() => import('../../users/start/get-started.tsx')} name="GetStarted" />
-    ) : null;
+  if (!some) return hasSynced() && !hasUnavailableChats.value && chatListPlaceholders.first();
   return (
     <div class="empty-state grow">
       <Icon name="chats" />

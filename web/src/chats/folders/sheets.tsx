@@ -4,9 +4,9 @@ import type { ChatFolder } from '@kith/sdk/types';
 import { t } from '../../i18n/index.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { RowLabel, Switch } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
+import { limitHints } from '../../slots/limits.ts';
 import { useFolderCommand } from './command.tsx';
 import { FolderEditor } from './editor.tsx';
 import { chatsIn, folderList, isInFolder } from './state.ts';
@@ -93,12 +93,7 @@ function NewFolderButton({ open }: { open: () => void }) {
       ) : (
         <div>
           <p class="small soft">{strings.limitReached}</p>
-          <Lazy
-            load={() => import('../../billing/premium/prompts.tsx')}
-            name="PremiumHint"
-            props={{ limit: 'max_folders' }}
-            quiet
-          />
+          {limitHints.render('max_folders')}
         </div>
       )}
     </footer>

@@ -1,4 +1,4 @@
-// The user's chat folders. Only this file and rules.ts are in the initial bundle.
+// The user's chat folders. This file and rules.ts are in the initial bundle.
 
 import type { ChatFolder, ListFoldersResponse } from '@kith/sdk/types';
 import { compareDialogs, type Dialog } from '../../store/dialog.ts';

@@ -1,18 +1,16 @@
 // The rows that the details screens of all chats share.
 
-import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { Select } from '../../ui/rows.tsx';
 import { panelCoversChat } from '../../ui/side-panel.tsx';
 import { useAutoDelete } from '../../components/autodelete.ts';
-import { callsEnabled, loadChatCalls } from '../../messaging/calls/entry.ts';
 import { navigate, toChat } from '../../route.ts';
 import { openChatSearch } from '../../store/chat-search.ts';
 import { searchIn } from '../../store/search.ts';
 import { isAssistant, moderates, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
+import { detailsButtons } from '../../slots/details.ts';
 
 /** ChatActions is the row of buttons below the profile card: calls and search. */
 export function ChatActions({ dialog }: { dialog: Dialog }) {
@@ -25,7 +23,7 @@ export function ChatActions({ dialog }: { dialog: Dialog }) {
   };
   return (
     <div class="chat-actions">
-      {callsEnabled.value && <Lazy load={loadChatCalls} name="LabeledCallButtons" props={{ dialog }} quiet />}
+      {detailsButtons.render(dialog)}
       <button onClick={search}>
         <Icon name="search" />
         {t.search}
@@ -33,11 +31,6 @@ export function ChatActions({ dialog }: { dialog: Dialog }) {
     </div>
   );
 }
-
-export const encryptionRows = () => import('../../e2ee/encryption/details.tsx');
-
-export const Encryption = ({ dialog }: { dialog: Dialog }) =>
-  isEncrypted(dialog.conversation_id) && <Lazy load={encryptionRows} name="EncryptionNote" props={{ dialog }} quiet />;
 
 /**
  * Files links to the chat's shared files. It is hidden for pending message requests, so that a stranger's

@@ -2,23 +2,22 @@
 
 import { isEncrypted } from '../../store/encrypted.ts';
 import { ReportRow } from '../../components/report-row.tsx';
-import { loadImportedAuthors } from '../../messaging/imports/entry.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { Rows } from '../../ui/rows.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
-import { isAdmin, may } from '../../store/permissions.ts';
-import { nearbyEnabled } from '../../store/nearby.ts';
+import { may } from '../../store/permissions.ts';
 import { PublicLink } from '../public/settings.tsx';
 import { MuteSettings } from './mute-settings.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { t } from '../../i18n/index.ts';
-import { AutoDelete, ChatActions, Encryption, Files } from './detail-rows.tsx';
+import { AutoDelete, ChatActions, Files } from './detail-rows.tsx';
 import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { InviteButtons } from './invite-buttons.tsx';
 import { Dissolve, Leave } from './leave.tsx';
 import { Link } from '../../components/join-link.tsx';
+import { detailsNotes, groupAccessRows, groupContentRows } from '../../slots/details.ts';
 import { Modes } from './modes.tsx';
 import { GroupHeader } from './header.tsx';
 import { useOnlineCount } from './presence.ts';
@@ -47,9 +46,9 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
       </aside>
       <div class="sheet">
         <Rows>
-          <Encryption dialog={d} />
+          {detailsNotes.render(d)}
           <Files dialog={d} />
-          {group.value?.imported && d.info?.type === 'GROUP' && <ImportedAuthors conversation={conversation} />}
+          {group.value && groupContentRows.render(d, group.value)}
           <MuteSettings dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
@@ -57,14 +56,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
           {!group.value?.username && (joinable || group.value?.join_rule === 'BY_REQUEST') && (
             <Link conversation={conversation} />
           )}
-          {group.value && !encrypted && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
-            <Lazy
-              load={() => import('../../location/nearby/group-place.tsx')}
-              name="GroupPlace"
-              props={{ conversation, admin: isAdmin(d), joinable }}
-              quiet
-            />
-          )}
+          {group.value && groupAccessRows.render(d, group.value)}
           {d.info?.role !== 'OWNER' && (
             <ReportRow conversation_id={conversation} hasEarlier={!d.info?.encrypted && !d.info?.username} />
           )}
@@ -76,18 +68,3 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
     </>
   );
 }
-
-const ImportedAuthors = ({ conversation }: { conversation: number }) => (
-  <li>
-    <button
-      class="wide"
-      aria-haspopup="dialog"
-      onClick={async () => (await loadImportedAuthors()).openAuthors(conversation)}
-    >
-      <span class="grow">{t.importedAuthors}</span>
-      <span class="value">
-        <Icon name="next" small />
-      </span>
-    </button>
-  </li>
-);

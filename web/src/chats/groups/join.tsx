@@ -9,7 +9,6 @@ import { captionOf } from '../../store/message-content.ts';
 import { report } from '../../slots/reports.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { fullPreviewText } from '../../components/text/preview.ts';
-import { openPerson } from '../../users/people/feature.tsx';
 import { PublicChat } from './public-chat.tsx';
 import { closeChat, navigate, route, toChat, toTribe } from '../../route.ts';
 import type { Dialog } from '../../store/dialog.ts';
@@ -25,6 +24,7 @@ import { discardWithUndo } from '../../messaging/files/unsend.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { UnsentDraft } from '../../components/unsent-text.tsx';
+import { openPerson } from '../../slots/people.ts';
 
 export function JoinScreen({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);

@@ -5,7 +5,6 @@ import { useEffect } from 'preact/hooks';
 import { call, connected } from '../../api/socket.ts';
 import { throttled } from '../../api/throttle.ts';
 import type { Event, GetGroupResponse, GroupMember, Role } from '@kith/sdk/types';
-import { assistants } from '../../store/assistants.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { report } from '../../slots/reports.ts';
@@ -14,7 +13,6 @@ import { openMenu, type MenuItem } from '../../ui/menu.tsx';
 import { confirm, openSheet } from '../../ui/sheet.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
 import { isAdmin, may } from '../../store/permissions.ts';
-import { openPerson } from '../../users/people/feature.tsx';
 import { subscribePresence, presenceLabel } from '../../store/presence.ts';
 import { isAssistant, isBot, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
@@ -25,6 +23,8 @@ import { debounceMs } from '../../i18n/search.ts';
 import { inviteSheet } from './invite.tsx';
 import { applyEvent, changedMembers, mergeMembers, sortByRank } from './members.ts';
 import { useInvalidations, usePagedQuery } from '../../store/queries.ts';
+import { addMemberRows, adminConfirmations } from '../../slots/details.ts';
+import { openPerson } from '../../slots/people.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 import { VirtualRows, type RowProps } from '../../ui/virtual-rows.tsx';
@@ -140,10 +140,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
       () => {},
     );
   const people = sortByRank(items.value ?? []);
-  const absent =
-    d.info?.type === 'GROUP' && may(d, 'invite') && items.value && !words
-      ? assistants().filter((a) => !people.some((m) => m.user_id === a.user_id))
-      : [];
+  const mayAdd = d.info?.type === 'GROUP' && may(d, 'invite') && items.value && !words;
   return (
     <>
       <ul class="card rows people" {...rovingTabIndex}>
@@ -170,25 +167,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
             </button>
           </li>
         )}
-        {absent.length > 0 && (
-          <li>
-            <button
-              class="wide"
-              data-item
-              tabIndex={-1}
-              onClick={async () =>
-                openSheet(
-                  (await import('../../automation/assistant/group.tsx')).addAssistantSheet(conversation_id, absent),
-                )
-              }
-            >
-              <i class="avatar add">
-                <Icon name="ask" />
-              </i>
-              {t.addAssistant}
-            </button>
-          </li>
-        )}
+        {mayAdd && addMemberRows.render(conversation_id, people)}
         {!people.length && !whole && (words && !connected.value ? <li class="soft">{t.offline}</li> : <Skeleton />)}
         {words && whole && !people.length && (
           <li class="soft">
@@ -319,10 +298,7 @@ function itemsFor({ group, member: m, happens, renew }: MemberRowProps): MenuIte
     happens({ type: 'RoleChanged', body: { user_id, role } } as Event);
     enqueue('Groups.SetRole', { conversation_id, user_id, role }).catch(renew);
   };
-  const makeAdmin = async () =>
-    isBot(user_id)
-      ? (await import('../../automation/bots/profile.tsx')).confirmBotAdmin(() => appoint('ADMIN'))
-      : appoint('ADMIN');
+  const makeAdmin = () => adminConfirmations.first(user_id, () => appoint('ADMIN')) ?? appoint('ADMIN');
   const all: (MenuItem | false)[] = [
     owner &&
       (m.role === 'ADMIN'

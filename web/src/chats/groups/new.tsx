@@ -19,13 +19,12 @@ import { parseGroupLink } from '../../components/join-link.tsx';
 import { mayBeMessage, PeoplePicker } from '../../components/people-picker.tsx';
 import { usePhotoField } from './photo-field.tsx';
 import { ActionRow } from '../../components/action-row.tsx';
-import { loadImportSheet } from '../../messaging/imports/entry.ts';
-import { hasOwnPage, openOwnPage } from '../../store/follows.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
-import { Slot } from '../../ui/slot.tsx';
+import { createItems } from '../../slots/chat-list.ts';
+import { newChatExtras } from '../../slots/native.ts';
 
 /** afterClosing returns a handler that closes the sheet and then acts. */
 const afterClosing = (act: () => unknown) => () => {
@@ -47,7 +46,7 @@ export function NewChat() {
   const actions = (
     <>
       <CreateRows />
-      <Slot name="newChat" />
+      {newChatExtras.render()}
       <ActionRow
         roving
         icon="bookmark"
@@ -93,23 +92,15 @@ export const CreateMenu = () => (
 
 export const openNewGroup = () => openSheet(() => <NewGroup channel={false} />);
 const openNewChannel = () => openSheet(() => <NewGroup channel />);
-const openNewRoom = async () => openSheet((await import('../rooms/new.tsx')).NewRoom);
-const openNewTribe = async () => (await import('../../community/tribes/form.tsx')).createTribe();
-const openImport = async () => (await loadImportSheet()).openImport();
 
 /** CreateRows lists everything that the user can create, with a line about each. */
 const CreateRows = () => (
   <>
     <ActionRow roving icon="people" name={t.newGroup} hint={t.groupDescription} act={openNewGroup} />
     <ActionRow roving icon="megaphone" name={t.newChannel} hint={t.channelDescription} act={openNewChannel} />
-    {offers('rooms') && <ActionRow roving icon="chats" name={t.newRoom} hint={t.roomSummary} act={openNewRoom} />}
-    {offers('tribes') && <ActionRow roving icon="tribes" name={t.newTribe} hint={t.tribeSummary} act={openNewTribe} />}
-    {hasOwnPage() && (
-      <ActionRow roving icon="write" name={t.yourPage} hint={t.pageSummary} act={afterClosing(openOwnPage)} />
-    )}
-    {offers('user_imports') && (
-      <ActionRow roving icon="take" name={t.importChat} hint={t.importSummary} act={openImport} />
-    )}
+    {createItems.all().map((item) => (
+      <ActionRow key={item.name} roving {...item} />
+    ))}
   </>
 );
 

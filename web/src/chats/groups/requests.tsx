@@ -7,10 +7,10 @@ import type { GetGroupResponse, JoinRequestItem } from '@kith/sdk/types';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
 import { recordRequesters, recordAccepted } from '../../store/requesters.ts';
-import { openPerson } from '../../users/people/feature.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
+import { openPerson } from '../../slots/people.ts';
 import { askBan } from './moderation.tsx';
 import { strings } from './strings.ts';
 

@@ -3,10 +3,10 @@
 import type { Signal } from '@preact/signals';
 import type { GetGroupResponse, Role } from '@kith/sdk/types';
 import { Select, Rows, Switch } from '../../ui/rows.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
+import { channelSettings } from '../../slots/details.ts';
 import { contentRights, applicableRights } from './rights.ts';
 import { strings } from './strings.ts';
 
@@ -80,14 +80,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
           />
         )}
       </Rows>
-      {channel && (
-        <Lazy
-          load={() => import('../../billing/sponsored/topic.tsx')}
-          name="ChannelTopicSettings"
-          props={{ conversation_id }}
-          quiet
-        />
-      )}
+      {channel && channelSettings.render(conversation_id)}
       <h2>{strings.membersCan}</h2>
       <Rows>
         {applicableRights(channel ? ['REACT'] : contentRights, now).map((right) => (

@@ -3,14 +3,13 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected, type KithError } from '../../api/socket.ts';
-import { loadBotStart } from '../../automation/bots/feature.tsx';
 import { isSpambot } from '../../components/spambot.tsx';
 import { toChat, toPerson, toSettings } from '../../route.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { focusList, rovingTabIndex } from '../../ui/keyboard.ts';
 import { isBot } from '../../store/dialog.ts';
 import { t } from '../../i18n/index.ts';
+import { botLinkScreens } from '../../slots/people.ts';
 import { PublicChatRow, usePublicChats } from './search.tsx';
 import { strings } from './strings.ts';
 
@@ -94,7 +93,7 @@ function UsernameRedirect({ username, start }: Props) {
         },
       );
   }, [connected.value]);
-  if (bot.value) return <Lazy load={loadBotStart} name="BotDeepLink" props={{ id: bot.value, parameter: start! }} />;
+  if (bot.value) return botLinkScreens.first(bot.value, start!);
   return (
     <section class="main-pane empty">
       {error.value && (

@@ -13,7 +13,6 @@ import { Icon, type IconName } from '../../ui/icons.tsx';
 import { openMenu } from '../../ui/menu.tsx';
 import { Switch } from '../../ui/rows.tsx';
 import { confirm, Sheet } from '../../ui/sheet.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { navigate } from '../../route.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { me, nameOf, person } from '../../store/state.ts';
@@ -21,6 +20,7 @@ import { formatDuration, formatNumber, t } from '../../i18n/index.ts';
 import { isRoomAdmin, type RoomSession } from './session.ts';
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
+import { openPerson } from '../../slots/people.ts';
 
 /** The available mute durations, in seconds. */
 const mutes = [600, 24 * 3600];

@@ -11,7 +11,6 @@ import { me } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { usePagedQuery } from '../../store/queries.ts';
 import { LoadMore, EmptyState, errorMessage } from '../tribes/common.tsx';
-import { strings as ofTribes } from '../tribes/strings.ts';
 import { DiscoveryResult, keyOf } from './result.tsx';
 import { Listing } from './listing.tsx';
 import { searchArea, AreaFilter, AreaHint } from './area.tsx';
@@ -47,7 +46,7 @@ export function Discover({ tag }: { tag?: string }) {
   const placed = !minor && kind !== 'CHANNEL';
   const query: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
   return (
-    <section class="main-pane opened" aria-label={ofTribes.streams.discover}>
+    <section class="main-pane opened" aria-label={strings.streams.discover}>
       <FeedHeader at="discover" />
       <div class="scroll">
         <div class="wall">

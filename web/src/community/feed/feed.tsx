@@ -12,13 +12,13 @@ import { isMuted, type Dialog } from '../../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { affectsVisibility, useNewPosts, usePagedQuery } from '../../store/queries.ts';
-import { discoveryEnabled } from '../tribes/discovery.ts';
 import { keyOf } from '../tribes/state.ts';
 import { LoadMore, EmptyState, TribeAvatar, type Rights } from '../tribes/common.tsx';
 import { PostLoader } from '../tribes/post.tsx';
 import { cardOf, Unread, Welcome } from '../tribes/tribes.tsx';
 import { Layers } from '../tribes/wall.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';
+import { discoveryEnabled } from '../../store/features.ts';
 import { FeedHeader } from './header.tsx';
 import { strings } from './strings.ts';
 
@@ -76,10 +76,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
   };
   const ended = list && !list.page.cursor;
   return (
-    <section
-      class={first && !tribes.value.length ? 'main-pane' : 'main-pane opened'}
-      aria-label={ofTribes.streams.feed}
-    >
+    <section class={first && !tribes.value.length ? 'main-pane' : 'main-pane opened'} aria-label={strings.streams.feed}>
       <Layers conversation={conversation} seq={seq} rights={rights.get(conversation)}>
         <FeedHeader at="feed" />
         <div class="scroll" ref={scroll}>

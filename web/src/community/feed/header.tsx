@@ -4,23 +4,24 @@ import { Icon } from '../../ui/icons.tsx';
 import { toTribe } from '../../route.ts';
 import { t } from '../../i18n/index.ts';
 import { unreadNotices } from '../../store/tribe-activity.ts';
-import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';
+import { streamLinks } from '../tribes/slots.ts';
 import './feed.css';
+import { strings } from './strings.ts';
 
 /**
  * FeedHeader shows the screen's title. Phones have no sidebar, so there it shows tabs for the three
  * screens and a link to the user's tribes.
  */
-export const FeedHeader = ({ at }: { at: Stream }) => (
+export const FeedHeader = ({ at }: { at: keyof typeof strings.streams }) => (
   <header class="bar feed-header">
     <h1 class="headline grow">
-      <span class="truncate">{ofTribes.streams[at]}</span>
+      <span class="truncate">{strings.streams[at]}</span>
     </h1>
     <nav class="tabs grow" aria-label={t.whatToShow}>
-      {offeredStreams().map((to) => (
-        <a key={to} href={toTribe(to)} aria-current={to === at ? 'page' : undefined}>
-          {ofTribes.streams[to]}
+      {streamLinks.all().map(({ name, title }) => (
+        <a key={name} href={toTribe(name)} aria-current={name === at ? 'page' : undefined}>
+          {title}
         </a>
       ))}
     </nav>

@@ -9,7 +9,6 @@ import type {
   SetRecommendationFeedbackRequestRating as Rating,
 } from '@kith/sdk/types';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { Rows, Switch } from '../../ui/rows.tsx';
 import { isMinor } from '../../store/age.ts';
 import { toTribe } from '../../route.ts';
@@ -19,6 +18,7 @@ import { useQuery } from '../../store/queries.ts';
 import { EmptyState } from '../tribes/common.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';
 import { consentSetting } from '../../store/consent-setting.ts';
+import { recommendationButtons } from '../../slots/posts.ts';
 import { DiscoveryResult, keyOf } from './result.tsx';
 import { searchArea, AreaFilter, AreaHint } from './area.tsx';
 import { deletions, FeedbackSheet, showFailure } from './feedback.tsx';
@@ -28,7 +28,7 @@ import { strings } from './strings.ts';
 export function Recommended() {
   const { on, set } = consentSetting('recommendations');
   return (
-    <section class="main-pane opened" aria-label={ofTribes.streams.recommended}>
+    <section class="main-pane opened" aria-label={strings.streams.recommended}>
       <FeedHeader at="recommended" />
       <div class="scroll">
         <div class="wall">
@@ -122,7 +122,7 @@ function List() {
     );
   return (
     <>
-      <Lazy load={() => import('../../messaging/catchup/ask-assistant.tsx')} name="AskForAdvice" quiet />
+      {recommendationButtons.render()}
       {shown.map((r) => (
         <div key={keyOf(r.what!)} class="recommendation" role="group" aria-label={reasonOf(r)}>
           <p class="small">

@@ -13,15 +13,11 @@ import { useQuery, usePagedQuery } from '../../store/queries.ts';
 import { EmptyState, type Rights } from '../tribes/common.tsx';
 import { NextMeetup } from './card.tsx';
 import { affectsMeetup } from '../../store/upcoming-meetups.ts';
+import type { Upcoming } from '../tribes/slots.ts';
 import { MeetupRow, isOver, keyOf } from './row.tsx';
 import { strings } from './strings.ts';
 
-interface UpcomingProps {
-  coming: readonly MeetupItem[];
-  renew: () => Promise<void>;
-}
-
-export function MeetupSidebar({ coming: [next, ...rest], renew }: UpcomingProps) {
+export function MeetupSidebar({ coming: [next, ...rest], renew }: Upcoming) {
   return (
     next && (
       <>

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { GetTribeResponse } from '@kith/sdk/types';
 import { Icon } from '../../ui/icons.tsx';
 import { toTribe } from '../../route.ts';
-import { discoveryEnabled } from './discovery.ts';
+import { discoveryEnabled } from '../../store/features.ts';
 import { Cover } from './common.tsx';
 import { strings } from './strings.ts';
 

@@ -2,8 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { CommentItem, PostItem } from '@kith/sdk/types';
-import { takesCaption, textOf } from '../../store/message-content.ts';
-import { openRemind } from '../../messaging/catchup/entry.ts';
+import { isAlbum, takesCaption, textOf } from '../../store/message-content.ts';
 import { openMenu, type MenuItem, type menuPosition } from '../../ui/menu.tsx';
 import { report } from '../../slots/reports.ts';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
@@ -20,12 +19,14 @@ import { copyUrl } from '../../components/copy-link.tsx';
 import { samePost } from '../../store/tribe-activity.ts';
 import { favourites } from './state.ts';
 import { toList, toPost, type Rights } from './common.tsx';
-import { authorOf, isAlbum } from './post.tsx';
+import { authorOf } from './post.tsx';
 import type { ThreadContext } from './thread.tsx';
-import { translate } from '../../automation/translate/posts.tsx';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { publicLink, serverUrl } from '../../api/platform.ts';
+import { blockConfirmations } from '../../slots/people.ts';
+import { postMenuItems } from '../../slots/posts.ts';
+import { reminderItems } from '../../slots/catch-up.ts';
 
 export type MenuAnchor = ReturnType<typeof menuPosition>;
 
@@ -114,13 +115,9 @@ export function postMenu(
             done: (folder) => favourites.mutate('Favourites.Set', { conversation_id, seq, on: true, folder }),
           }),
       },
-      d && {
-        icon: 'bell',
-        name: t.remindMe,
-        act: () => void openRemind(conversation_id, seq, content?.text?.text ?? content?.post?.text?.text, item.at),
-      },
+      d && reminderItems.first(conversation_id, seq, content?.text?.text ?? content?.post?.text?.text, item.at),
       copying(item),
-      translate({ under: conversation_id, item }),
+      ...postMenuItems.all({ under: conversation_id, item }),
       ...against(item, item, rights, { seq }),
       (mine || moderates) && {
         icon: 'bin',
@@ -157,9 +154,9 @@ export function commentMenu(
       !c.forwarded &&
       Boolean(c.content?.text) &&
       stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
-    { icon: 'bell', name: t.remindMe, act: () => void openRemind(thread, c.seq!, textOf(c.content).text, c.at) },
+    reminderItems.first(thread, c.seq!, textOf(c.content).text, c.at),
     copying(c),
-    translate({ under: item.conversation_id!, thread, item: c }),
+    ...postMenuItems.all({ under: item.conversation_id!, thread, item: c }),
     ...against(item, c, rights, { thread, seq: c.seq }),
     (mine || deletes) && {
       icon: 'bin',
@@ -235,7 +232,7 @@ function against(
     Boolean(by) && {
       icon: 'block',
       name: strings.blockThem(authorOf({ by })),
-      act: () => void import('../../users/people/actions.tsx').then((m) => m.confirmBlock(by!)),
+      act: () => void blockConfirmations.first(by!),
     },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];

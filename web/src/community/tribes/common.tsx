@@ -6,9 +6,9 @@ import type { Image, PostItem, RightKind } from '@kith/sdk/types';
 import { useFile } from '../../messaging/files/fetch.ts';
 import { Avatar, hue, PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon, type IconName } from '../../ui/icons.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { route, toChat, toTribe } from '../../route.ts';
 import { dialog } from '../../store/state.ts';
+import { openPerson } from '../../slots/people.ts';
 import './tribes.css';
 
 /** Rights are the user's permissions in a tribe or page. The list is empty for non-members. */

@@ -6,9 +6,9 @@ import { t } from '../../i18n/index.ts';
 import { navigate } from '../../route.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { makeTabbable, toList, toPost, type Rights } from './common.tsx';
+import { deletedPostContents } from './slots.ts';
 import { strings } from './strings.ts';
 
 interface Props {
@@ -40,11 +40,7 @@ export function DeletedPost({ item, renew, rights, isOpen, children }: Props) {
           </button>
         )}
       </header>
-      {item.has_album && (
-        <div class="album-slot">
-          <Lazy load={() => import('../albums/album.tsx')} name="AlbumPost" props={{ item, whole: isOpen }} />
-        </div>
-      )}
+      {deletedPostContents.first(item, isOpen)}
       {!isOpen && comments > 0 && (
         <footer>
           <a class="button subtle" href={toPost(item)}>

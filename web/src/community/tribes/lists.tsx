@@ -7,7 +7,6 @@ import { call, type KithError } from '../../api/socket.ts';
 import type { PostItem, PostNotice } from '@kith/sdk/types';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { Rows, Switch } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { previewText } from '../../components/text/preview.ts';
@@ -21,33 +20,13 @@ import { useQuery } from '../../store/queries.ts';
 import { favourites, keyOf } from './state.ts';
 import { EmptyState, toPost, TribeAvatar } from './common.tsx';
 import { authorOf, PostLoader, FailedItems, usePost } from './post.tsx';
-import type { List } from './tribes.tsx';
 import { strings } from './strings.ts';
+import { datedNotices } from './slots.ts';
 
-export function OwnList({ list }: { list: List }) {
-  const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: ViewHistory }[list];
-  return (
-    <section class="main-pane opened" aria-label={strings.lists[list]}>
-      <header class="bar">
-        <a class="icon up" href={toTribe('all')} aria-label={t.back}>
-          <Icon name="back" />
-        </a>
-        <h1 class="headline">
-          <span class="truncate">{strings.lists[list]}</span>
-        </h1>
-      </header>
-      <div class="scroll">
-        <div class="wall">
-          <div class="stack">
-            <Shown />
-          </div>
-        </div>
-      </div>
-    </section>
-  );
+export function OwnList({ list }: { list: string }) {
+  const Shown = { activity: Activity, favourites: Favourites, seen: ViewHistory }[list]!;
+  return <Shown />;
 }
-
-const Events = () => <Lazy load={() => import('../meetups/lists.tsx')} name="MyEvents" />;
 
 /** The number of items shown initially and added by each tap on "More". */
 const page = 20;
@@ -120,7 +99,7 @@ function Notice({ notice }: { notice: PostNotice }) {
     );
   return (
     <li>
-      <Lazy load={() => import('../meetups/preview.tsx')} name="MeetupNotice" props={{ notice, title }} quiet />
+      {datedNotices.first(notice, title)}
       {dot}
     </li>
   );

@@ -4,7 +4,6 @@ import { useEffect } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
 import type { TribeGroupCard } from '@kith/sdk/types';
 import { openSoon } from '../../store/directs.ts';
-import { openMissed } from '../../messaging/catchup/entry.ts';
 import { muteItem } from '../../chats/dialogs/menu.ts';
 import { Hide } from '../../chats/groups/modes.tsx';
 import { GroupAvatar, PersonAvatar } from '../../ui/avatar.tsx';
@@ -22,6 +21,7 @@ import { formatShortTime, formatDateTime, t } from '../../i18n/index.ts';
 import { TribeIntro, TribeRules } from './about.tsx';
 import { promptText, copyLink, withoutToast, type MenuAnchor } from './actions.tsx';
 import { activity } from '../../store/tribe-activity.ts';
+import { highlightsItems } from '../../slots/catch-up.ts';
 import { EmptyState } from './common.tsx';
 import { authorOf } from './post.tsx';
 import type { TribeInfo, Tab } from './tribe.tsx';
@@ -35,7 +35,6 @@ interface Props {
 
 export function TribeTab({ part, ...props }: Props & { part: Tab }) {
   const Shown = {
-    events: Events,
     about: About,
     members: Members,
     chats: Chats,
@@ -52,14 +51,6 @@ export function TribeTab({ part, ...props }: Props & { part: Tab }) {
   }, [waits]);
   return <Shown {...props} />;
 }
-
-const Events = ({ tribe }: Props) => (
-  <Lazy
-    load={() => import('../meetups/lists.tsx')}
-    name="TribeEvents"
-    props={{ conversation: tribe.conversation_id, rights: tribe.rights, member: Boolean(tribe.role) }}
-  />
-);
 
 const About = ({ tribe }: Props) => (
   <>
@@ -108,7 +99,7 @@ export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
     at,
     strings.thisTribe,
     [
-      { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
+      highlightsItems.first(tribe.conversation_id),
       { icon: 'hook', name: t.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
       d && muteItem(d, at, back),
       tribe.role !== 'OWNER' && { icon: 'flag', name: strings.reportTribe, act: () => reportTribe(tribe) },

@@ -7,10 +7,8 @@ import { memberCountLabel } from '../../chats/groups/presence.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { report } from '../../slots/reports.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { pageOf } from '../../store/follows.ts';
-import { openPerson } from '../../users/people/feature.tsx';
 import { usePresence } from '../../store/presence.ts';
 import { toChat, toTribe } from '../../route.ts';
 import { searchIn } from '../../store/search.ts';
@@ -18,7 +16,8 @@ import type { Dialog } from '../../store/dialog.ts';
 import { me, nameOf, person } from '../../store/state.ts';
 import { watchConversation } from '../../store/sync.ts';
 import { t } from '../../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../../automation/translate/state.ts';
+import { openPerson } from '../../slots/people.ts';
+import { pageNotices } from '../../slots/posts.ts';
 import type { Rights } from './common.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { strings } from './strings.ts';
@@ -110,9 +109,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
             </button>
           )}
         </header>
-        {d && isRequested(d) && isTranslatable(d) && (
-          <Lazy load={loadTranslationView} name="TranslationBanner" props={{ conversation }} quiet />
-        )}
+        {d && pageNotices.render(d)}
         <div class="scroll">
           <div class="wall">
             <div class="stack">

@@ -4,8 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
-import type { CommentItem, Content, PostItem, ReadersKind } from '@kith/sdk/types';
-import { answersModule } from '../../automation/assistant/entry.tsx';
+import type { CommentItem, PostItem, ReadersKind } from '@kith/sdk/types';
 import { itemsOf, refOf, linkOf, textOf } from '../../store/message-content.ts';
 import { LinkCard } from '../../messaging/cards/link-card.tsx';
 import { AttachmentFrame } from '../../messaging/files/frame.tsx';
@@ -14,13 +13,12 @@ import { Icon, type IconName } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { menuPosition } from '../../ui/menu.tsx';
-import { meetupOf, previewText } from '../../components/text/preview.ts';
+import { previewText } from '../../components/text/preview.ts';
 import { Origin } from '../../messaging/messages/origin.tsx';
 import { hostOf } from '@kith/sdk/rich-text/spans';
 import { Poll } from '../../messaging/messages/poll.tsx';
 import { isPoll } from '../../messaging/messages/polls.ts';
 import { MessageText } from '../../components/text/message-text.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import type { Message } from '@kith/sdk/log';
 import { resend, pending, enqueue, uploading, type OutboxItem } from '../../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../../store/state.ts';
@@ -30,10 +28,13 @@ import { affectsVisibility, useQuery, useAuthors } from '../../store/queries.ts'
 import { DeletedPost } from './deleted-post.tsx';
 import { favourites } from './state.ts';
 import { makeTabbable, errorMessage, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
-import { Translation } from '../../automation/translate/posts.tsx';
 import { useViewTracking } from './views.ts';
 import { discardWithUndo } from '../../messaging/files/unsend.ts';
+import { generatedContents } from '../../slots/message.ts';
+import { openPerson } from '../../slots/people.ts';
+import { postNotes } from '../../slots/posts.ts';
 import { strings } from './strings.ts';
+import { openPostSections, postContents } from './slots.ts';
 
 /**
  * usePost returns a post and refetches it when it changes. If `listed` supplies the post from a list, the
@@ -79,8 +80,6 @@ export const icons: Record<ReadersKind, IconName> = {
 /** readersOf returns the label key for a post's audience. On a page, MEMBERS is labeled FOLLOWERS. */
 export const readersOf = (kind: ReadersKind | undefined, page: unknown) =>
   !kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind;
-
-export const isAlbum = (c?: Content) => Boolean(c?.text?.entities?.some((e) => e.type === 'album'));
 
 interface PostProps {
   item: PostItem;
@@ -131,10 +130,8 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
       </Author>
       <Origin of={item} />
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
-      <Translation under={conversation_id} item={item} />
-      {children && meetupOf(item) && (
-        <Lazy load={() => import('../albums/list.tsx')} name="MeetupAlbums" props={{ item, rights }} quiet />
-      )}
+      {postNotes.render({ under: conversation_id, item })}
+      {children && openPostSections.render(item, rights)}
       <footer>
         <Like
           conversation={conversation_id}
@@ -242,7 +239,6 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
 }
 
 const gallery = () => import('./gallery.tsx');
-const meetup = () => import('../meetups/card.tsx');
 
 /** Body renders the content of a post or comment. Long text is collapsed unless `whole` is set. */
 export function Body({
@@ -260,26 +256,11 @@ export function Body({
   const conversation = inside ?? conversation_id;
   const message = { type: 'MessageSent', seq, at, by, body: { content, forwarded, generated } } as Message;
   const [text, images, link] = [textOf(content), itemsOf(content), linkOf(content)];
-  const Generated = generated && answersModule()?.GeneratedMessage;
-  if (Generated)
-    return (
-      <Collapsible whole={whole}>
-        <Generated conversation={conversation} message={message} />
-      </Collapsible>
-    );
+  const answer = generated && generatedContents.first(conversation, message);
+  if (answer) return <Collapsible whole={whole}>{answer}</Collapsible>;
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
-  if (!inside && meetupOf({ content }))
-    return (
-      <div class="meetup-slot">
-        <Lazy load={meetup} name="Meetup" props={{ conversation, seq, whole, plain: text.text! }} />
-      </div>
-    );
-  if (isAlbum(content))
-    return (
-      <div class="album-slot">
-        <Lazy load={() => import('../albums/album.tsx')} name="AlbumPost" props={{ item, whole }} />
-      </div>
-    );
+  const featureContent = postContents.first(item, whole, Boolean(inside));
+  if (featureContent) return featureContent;
   if (stickerOf(content))
     return <StickerFrame sticker={content.sticker!} place={{ conversation_id: conversation, seq }} />;
   if (content.shared_post)

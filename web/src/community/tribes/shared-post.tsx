@@ -6,12 +6,12 @@ import { itemsOf } from '../../store/message-content.ts';
 import { useFile } from '../../messaging/files/fetch.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
-import { meetupOf, previewText } from '../../components/text/preview.ts';
+import { previewText } from '../../components/text/preview.ts';
 import { Origin } from '../../messaging/messages/origin.tsx';
 import { toPost } from './common.tsx';
 import { authorOf, usePost } from './post.tsx';
 import { strings } from './strings.ts';
+import { sharedPostContents } from './slots.ts';
 
 export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
   const [{ value: item }] = usePost(conversation_id, seq);
@@ -27,15 +27,8 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
         </span>
       </p>
     ) : null;
-  if (meetupOf(item))
-    return (
-      <Lazy
-        load={() => import('../meetups/preview.tsx')}
-        name="SharedMeetup"
-        props={{ conversation: conversation_id, seq, plain: previewText(item) }}
-        quiet
-      />
-    );
+  const featureContent = sharedPostContents.first(item);
+  if (featureContent) return featureContent;
   return (
     <a class="shared-preview" href={toPost(item)} tabIndex={-1}>
       <span class="grow">

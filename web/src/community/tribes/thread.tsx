@@ -35,8 +35,8 @@ import { useField } from './field.tsx';
 import { recordVisit } from './state.ts';
 import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';
 import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, usePost } from './post.tsx';
-import { Translation } from '../../automation/translate/posts.tsx';
 import { useDraft } from '../../components/form-drafts.ts';
+import { postNotes } from '../../slots/posts.ts';
 import { strings } from './strings.ts';
 
 /** The server's default limit on comment length, in characters. */
@@ -504,7 +504,7 @@ function Comment({
         </p>
         <Origin of={c} />
         <Body item={{ ...placeOfPost(item), ...c, content: edit?.request.content ?? c.content }} inside={thread} />
-        <Translation under={item.conversation_id!} thread={thread} item={c} />
+        {postNotes.render({ under: item.conversation_id!, thread, item: c })}
         <p class="actions">
           <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
           {!talk.readOnly && (

@@ -3,6 +3,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected } from '../../api/socket.ts';
 import type { GetTribeResponse, RightKind, TribeGroupCard } from '@kith/sdk/types';
+import { Fragment, type VNode } from 'preact';
 import { useUpcoming } from '../../store/upcoming-meetups.ts';
 import { invitations } from '../../store/invitations.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
@@ -23,6 +24,7 @@ import { keepFocus, EmptyState, TribeAvatar } from './common.tsx';
 import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { strings } from './strings.ts';
+import { tribeSidebars, tribeTabs, wallHeaders, type SectionLink } from './slots.ts';
 
 /** TribeInfo combines a tribe's details with its groups and its pending report and join request counts. */
 export interface TribeInfo extends GetTribeResponse {
@@ -57,9 +59,7 @@ async function ask(conversation_id: number): Promise<TribeInfo> {
 }
 
 const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
-const albums = () => import('../albums/list.tsx');
 const manage = () => import('./manage.tsx');
-const events = () => import('../meetups/lists.tsx');
 
 export function Tribe({ conversation, part, tag }: { conversation: number; part: string; tag?: string }) {
   const [{ value: tribe }, renew] = useQuery(
@@ -84,9 +84,8 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
   }, [Boolean(tribe), tribe?.role, tribe?.requested, seq]);
   useEffect(() => () => keepFocus(`.frame.tribes main [href="${toTribe(conversation)}"]`), []);
   if (!tribe) return <TribeUnavailable conversation={conversation} seq={seq} refused={tribe === null} />;
-  const parts = partsOf(tribe);
-  const tab = parts.find(([name]) => name === beneath.current.part)?.[0] ?? '';
-  const at = tab === 'reports' ? '' : tab; // The queue has its own route and screen.
+  const tab = partsOf(tribe).find(({ name }) => name === beneath.current.part);
+  const at = tab && tab.name !== 'reports' ? tab.name : ''; // The queue has its own route and screen.
   const top = (
     <>
       <Header tribe={tribe} renew={renew} />
@@ -113,13 +112,11 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                 {at ? (
                   <>
                     <header class="heading section-heading">
-                      <h2>{strings.parts[at]}</h2>
+                      <h2>{tab!.title}</h2>
                     </header>
-                    {at === 'albums' ? (
-                      <Lazy load={albums} name="Albums" props={{ conversation, rights: tribe.rights }} />
-                    ) : (
-                      <Lazy key={at} load={manage} name="TribeTab" props={{ tribe, part: at, renew }} />
-                    )}
+                    <Fragment key={at}>
+                      {tab!.view ?? <Lazy load={manage} name="TribeTab" props={{ tribe, part: at as Tab, renew }} />}
+                    </Fragment>
                   </>
                 ) : (
                   <>
@@ -136,11 +133,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                         <TribeIntro tribe={tribe} />
                       </div>
                     )}
-                    {planned.coming[0] && !hashtag && (
-                      <div class="unless-aside">
-                        <Lazy load={events} name="UpNext" props={{ item: planned.coming[0] }} quiet />
-                      </div>
-                    )}
+                    {!hashtag && wallHeaders.render(planned)}
                     <Wall
                       conversation={conversation}
                       rights={tribe.rights}
@@ -153,8 +146,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
               </div>
               {!at && (
                 <div class="aside">
-                  {planned.coming[0] && <Lazy load={events} name="MeetupSidebar" props={planned} quiet />}
-                  <Lazy load={albums} name="LatestImages" props={{ conversation }} quiet />
+                  {tribeSidebars.render(conversation, planned)}
                   <TribeIntro tribe={tribe} />
                   {tribe.rules && (
                     <div>
@@ -208,13 +200,17 @@ function TribeUnavailable({ conversation, seq, refused }: { conversation: number
   );
 }
 
-export type Tab = 'events' | 'about' | 'members' | 'chats' | 'records' | 'settings';
+export type Tab = 'about' | 'members' | 'chats' | 'records' | 'settings';
 
-function partsOf({ role, rights, reports, requests, visibility }: TribeInfo) {
-  const all: [Tab | 'albums' | 'reports' | '', IconName, unknown, number?][] = [
-    ['', 'write', true],
-    ['events', 'event', true],
-    ['albums', 'photo', role || visibility === 'PUBLIC'],
+/** A Part is a tab of a tribe. The tribe's own tabs have no view here, because manage.tsx renders them. */
+interface Part extends SectionLink {
+  view?: VNode;
+  badge?: number;
+}
+
+function partsOf(tribe: TribeInfo): Part[] {
+  const { role, rights, reports, requests } = tribe;
+  const own: [Tab | 'reports', IconName, unknown, number?][] = [
     ['chats', 'chats', role],
     ['members', 'people', role, requests],
     ['about', 'shield', true],
@@ -222,7 +218,13 @@ function partsOf({ role, rights, reports, requests, visibility }: TribeInfo) {
     ['records', 'clock', rights.includes('SEE_LOG')],
     ['settings', 'settings', role],
   ];
-  return all.filter(([, , shown]) => shown);
+  return [
+    { name: '', title: strings.posts, icon: 'write' },
+    ...tribeTabs.all(tribe),
+    ...own
+      .filter(([, , shown]) => shown)
+      .map(([name, icon, , badge]) => ({ name, title: strings.parts[name], icon, badge })),
+  ];
 }
 
 /** reveal scrolls the tab bar to the active tab when the bar overflows, as it does on phones. */
@@ -234,17 +236,17 @@ function reveal(row: HTMLElement | null) {
     });
 }
 
-const Tabs = ({ tribe, at }: { tribe: TribeInfo; at: Tab | 'albums' | '' }) => (
+const Tabs = ({ tribe, at }: { tribe: TribeInfo; at: string }) => (
   <nav class="menu" aria-label={t.whatToShow} ref={reveal}>
-    {partsOf(tribe).map(([part, icon, , waiting]) => (
+    {partsOf(tribe).map(({ name, title, icon, badge }) => (
       <a
-        key={part}
-        href={part ? toTribe(tribe.conversation_id, part) : toTribe(tribe.conversation_id)}
-        aria-current={part === at ? 'page' : undefined}
+        key={name}
+        href={name ? toTribe(tribe.conversation_id, name) : toTribe(tribe.conversation_id)}
+        aria-current={name === at ? 'page' : undefined}
       >
         <Icon name={icon} />
-        <span class="grow truncate">{part ? strings.parts[part] : strings.posts}</span>
-        {waiting ? <span class="badge">{formatNumber(waiting)}</span> : null}
+        <span class="grow truncate">{title}</span>
+        {badge ? <span class="badge">{formatNumber(badge)}</span> : null}
       </a>
     ))}
   </nav>

@@ -10,9 +10,10 @@
 //
 // Any post route can end with comment/<seq>.
 
+import type { VNode } from 'preact';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { Avatar } from '../../ui/avatar.tsx';
-import { Icon } from '../../ui/icons.tsx';
+import { Icon, type IconName } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { hasOwnPage, openOwnPage } from '../../store/follows.ts';
 import { route, toTribe } from '../../route.ts';
@@ -20,26 +21,35 @@ import { isMuted, type Dialog } from '../../store/dialog.ts';
 import { tribes } from '../../store/state.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { unreadNotices } from '../../store/tribe-activity.ts';
-import { discoveryEnabled } from './discovery.ts';
 import { cards } from './state.ts';
 import { TribeAvatar } from './common.tsx';
 import { strings } from './strings.ts';
 import { openSheet } from '../../ui/sheet.tsx';
 import { offers } from '../../store/features.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
+import { personalLists, streamLinks, streamPanes, type Section } from './slots.ts';
 
-const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
-export type List = keyof typeof lists;
+const ownList = (name: keyof typeof strings.lists, icon: IconName): Section => ({
+  name,
+  title: strings.lists[name],
+  icon,
+  view: <Lazy load={() => import('./lists.tsx')} name="OwnList" props={{ list: name }} />,
+});
 
-export const streams = { feed: 'activity', discover: 'search', recommended: 'globe' } as const;
-export type Stream = keyof typeof streams;
-export const offeredStreams = (): Stream[] => (discoveryEnabled.value ? (Object.keys(streams) as Stream[]) : ['feed']);
+const lists = (): Section[] => [
+  ownList('activity', 'bell'),
+  ...personalLists.all(),
+  ownList('favourites', 'star'),
+  ownList('seen', 'clock'),
+];
 
 const found = () => void import('./form.tsx').then((m) => m.createTribe());
 const openCreateMenu = async () => openSheet((await import('../../chats/groups/new.tsx')).CreateMenu);
 
 export function Tribes() {
-  const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];
+  const path = route.value.at === 'tribes' ? route.value.path : [];
+  const [first = '', part = '', tag] = path;
+  const list = lists().find(({ name }) => name === first);
   const conversation = Number(first);
   if (Number.isSafeInteger(conversation) && conversation > 0)
     return (
@@ -50,30 +60,36 @@ export function Tribes() {
       <Home at={first} />
       {first === 'of' && part ? (
         <Lazy key={part} load={() => import('./page.tsx')} name="Page" props={{ of: part, tag, up: toTribe() }} />
-      ) : Object.hasOwn(lists, first) ? (
-        <Lazy key={first} load={() => import('./lists.tsx')} name="OwnList" props={{ list: first as List }} />
-      ) : first === 'discover' && discoveryEnabled.value ? (
-        <Lazy
-          key={first}
-          load={() => import('../feed/discover.tsx')}
-          name="Discover"
-          props={{ tag: part || undefined }}
-        />
-      ) : first === 'recommended' && discoveryEnabled.value ? (
-        <Lazy key={first} load={() => import('../feed/recommended.tsx')} name="Recommended" props={{}} />
-      ) : first === 'all' ? (
-        <section class="main-pane empty">
-          <Welcome />
-        </section>
+      ) : list ? (
+        <ListPane key={first} list={list} />
       ) : (
-        <Lazy
-          key="feed"
-          load={() => import('../feed/feed.tsx')}
-          name="Feed"
-          props={{ conversation: Number(part) || 0, seq: Number(tag) || undefined, first: !first }}
-        />
+        (first !== 'all' && streamPanes.first(path)) || (
+          <section class="main-pane empty">
+            <Welcome />
+          </section>
+        )
       )}
     </>
+  );
+}
+
+function ListPane({ list }: { list: Section }): VNode {
+  return (
+    <section class="main-pane opened" aria-label={list.title}>
+      <header class="bar">
+        <a class="icon up" href={toTribe('all')} aria-label={t.back}>
+          <Icon name="back" />
+        </a>
+        <h1 class="headline">
+          <span class="truncate">{list.title}</span>
+        </h1>
+      </header>
+      <div class="scroll">
+        <div class="wall">
+          <div class="stack">{list.view}</div>
+        </div>
+      </div>
+    </section>
   );
 }
 
@@ -96,10 +112,10 @@ export function Home({ at }: { at?: string }) {
       </header>
       <div class="scroll">
         <nav class="menu streaming" aria-label={strings.streamsTitle}>
-          {offeredStreams().map((to) => (
-            <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}>
-              <Icon name={streams[to]} />
-              <span class="grow truncate">{strings.streams[to]}</span>
+          {streamLinks.all().map(({ name, title, icon }) => (
+            <a key={name} href={toTribe(name)} aria-current={(at === '' ? 'feed' : at) === name ? 'page' : undefined}>
+              <Icon name={icon} />
+              <span class="grow truncate">{title}</span>
             </a>
           ))}
         </nav>
@@ -128,11 +144,11 @@ export function Home({ at }: { at?: string }) {
               <span class="grow truncate">{t.yourPage}</span>
             </button>
           )}
-          {(Object.keys(lists) as List[]).map((list) => (
-            <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}>
-              <Icon name={lists[list]} />
-              <span class="grow truncate">{strings.lists[list]}</span>
-              {list === 'activity' && unread > 0 && (
+          {lists().map(({ name, title, icon }) => (
+            <a key={name} href={toTribe(name)} aria-current={at === name ? 'page' : undefined}>
+              <Icon name={icon} />
+              <span class="grow truncate">{title}</span>
+              {name === 'activity' && unread > 0 && (
                 <span class="badge">
                   {formatNumber(unread)}
                   <span class="sr"> {t.unreadWord}</span>
@@ -197,7 +213,7 @@ export function Welcome() {
           {strings.found}
         </button>
       )}
-      {discoveryEnabled.value && (
+      {streamLinks.all().some(({ name }) => name === 'discover') && (
         <a class="button" href={toTribe('discover')}>
           {strings.findTribes}
         </a>

@@ -20,6 +20,7 @@ import { LoadMore, media, EmptyState, toWall, type Rights } from './common.tsx';
 import { PostLoader, UnsentPost } from './post.tsx';
 import type { EditorOptions } from './editor.tsx';
 import { strings } from './strings.ts';
+import { newPostButtons } from './slots.ts';
 
 interface Props {
   conversation: number; // 0 for a page that the user doesn't follow.
@@ -178,26 +179,7 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
           <Icon name="photo" />
         </button>
       )}
-      {rights.includes('ORGANISE') && !d.info?.page_of && (
-        <button
-          class="icon"
-          aria-label={strings.newEvent}
-          title={strings.newEvent}
-          onClick={() => void import('../meetups/form.tsx').then((m) => m.announce(d.conversation_id!))}
-        >
-          <Icon name="event" />
-        </button>
-      )}
-      {d.info?.page_of && (
-        <button
-          class="icon"
-          aria-label={strings.newAlbum}
-          title={strings.newAlbum}
-          onClick={() => void import('../albums/actions.tsx').then((m) => m.create(d.conversation_id!))}
-        >
-          <Icon name="copy" />
-        </button>
-      )}
+      {newPostButtons.render(d, rights)}
       {rights.includes('SEND_POLLS') && (
         <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}>
           <Icon name="poll" />

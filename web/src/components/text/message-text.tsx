@@ -2,11 +2,11 @@
 
 import type { ComponentChildren } from 'preact';
 import type { Text as Said } from '@kith/sdk/types';
-import { openPerson } from '../../users/people/feature.tsx';
 import { toUsername } from '../../route.ts';
 import { me } from '../../store/state.ts';
 import { CodeBlock, Spoiler, TextLink } from './formatted.tsx';
 import { spansOf, type Span } from '@kith/sdk/rich-text/spans';
+import { openPerson } from '../../slots/people.ts';
 
 /** TextActions makes hashtags and bot commands clickable. By default, they render as plain text. */
 export interface TextActions {

@@ -5,8 +5,8 @@ import { backupItem, settingsItem, type BackupSettings } from '@kith/sdk/encrypt
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
-import { mayHoldHistory } from './feature.tsx';
 import { formatDateTime, formatDuration, t } from '../../i18n/index.ts';
+import { mayHoldHistory } from '../../store/encrypted-history.ts';
 import { RowLabel, Rows, Select, Switch } from '../../ui/rows.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import {

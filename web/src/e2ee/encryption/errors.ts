@@ -1,17 +1,12 @@
 // Texts for the errors that the encryption engine raises itself.
 
-import { language } from '../../i18n/index.ts';
+import { language, t } from '../../i18n/index.ts';
 
 const texts: Record<string, { en: string; ru: string; zh: string }> = {
   encrypted_chat_unsupported: {
     en: 'This isn’t available in encrypted chats.',
     ru: 'Это недоступно в зашифрованных чатах.',
     zh: '加密聊天不支持此功能。',
-  },
-  encryption_unavailable: {
-    en: 'Encrypted chats aren’t available here.',
-    ru: 'Зашифрованные чаты здесь недоступны.',
-    zh: '此处无法使用加密聊天。',
   },
   encryption_refused: {
     en: 'Not sent, because the server isn’t encrypting this chat.',
@@ -59,5 +54,7 @@ const texts: Record<string, { en: string; ru: string; zh: string }> = {
   },
 };
 
-export const errorText = (reason = ''): string | undefined =>
-  texts[reason]?.[language.value as 'en' | 'ru' | 'zh'] ?? texts[reason]?.en;
+export function errorText(reason = ''): string | undefined {
+  if (reason === 'encryption_unavailable') return t.encryptionUnavailable;
+  return texts[reason]?.[language.value as 'en' | 'ru' | 'zh'] ?? texts[reason]?.en;
+}

@@ -1,6 +1,5 @@
 // The read-only screen of an encrypted chat that the user is no longer in. This device keeps its history.
 
-import { Lock } from './feature.tsx';
 import { invitations } from '../../store/invitations.ts';
 import { t } from '../../i18n/index.ts';
 import { History } from '../../messaging/messages/history.tsx';
@@ -15,6 +14,7 @@ import { ChatAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { confirm } from '../../ui/sheet.tsx';
+import { Lock } from '../../components/lock.tsx';
 import { Notice } from './chat.tsx';
 import { strings } from './strings.ts';
 

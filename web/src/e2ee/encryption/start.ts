@@ -11,7 +11,7 @@ const retryDelay = 5000;
 
 /** startEncryption starts the engine if this device has used it before, or once the server offers it. */
 export function startEncryption() {
-  if (!isEncryptionSupported()) return void (deviceState.value = 'unavailable');
+  if (!isEncryptionSupported()) return;
   const load = () => import('./client.ts').then(stop, () => {}); // Retried on reconnect.
   const check = async () => {
     try {

@@ -10,9 +10,9 @@ import { confirm } from '../../ui/sheet.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { onEvent } from '../../store/sync.ts';
 import { formatTime, formatDateTime, t } from '../../i18n/index.ts';
+import { hasEncryptedChats } from '../../store/encrypted-history.ts';
 import { Accessories } from './accessories.tsx';
 import { networkLabel } from './network.ts';
-import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { signOut } from './sign-out.tsx';
 import { strings } from './strings.ts';
 

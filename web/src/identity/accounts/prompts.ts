@@ -13,6 +13,7 @@ import { add, withReauthentication, stopNewNumber } from './credentials.ts';
 import { parseSignInLink, signUpRoute, ownCredentials, reclaimedRoute } from '../../store/credentials.ts';
 import { deviceState } from '../../store/encryption.ts';
 import { me } from '../../store/state.ts';
+import { linkApprovals } from '../../slots/account.ts';
 import { fromProvider } from './proofs.ts';
 import { showFailure, showStepInSheet } from './step.tsx';
 import { showReclaimStatus, cancelReclaimWith, reclaimAccount, reclaimWith, showPendingReclaim } from './reclaim.ts';
@@ -109,7 +110,7 @@ async function linkApprovalFor(recipient: string) {
   });
   stop();
   if (deviceState.value !== 'ready') return undefined;
-  return (await import('../../e2ee/encryption/device-sheets.tsx')).linkApproval(recipient);
+  return linkApprovals.first(recipient);
 }
 
 async function approve(link: string, recipient?: string) {

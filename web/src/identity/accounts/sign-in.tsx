@@ -8,7 +8,6 @@ import { fetchSignInMethods, signInMethods } from './proofs.ts';
 import { closeCode, codeSignedOut } from '../../api/socket.ts';
 import { saveSession } from '../../api/session.ts';
 import { Logo } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, SheetHost } from '../../ui/sheet.tsx';
 import { stopPush } from '../../messaging/push/entry.ts';
 import { dropServerData } from '../../store/persist.ts';
@@ -19,12 +18,11 @@ import { t } from '../../i18n/index.ts';
 import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
 import { appName, hasCustomName } from '../../store/branding.ts';
 import { serverOrigin } from '../../api/platform.ts';
-import { Slot } from '../../ui/slot.tsx';
 import { keepAllDrafts } from '../../store/unsent-drafts.ts';
 import { route } from '../../route.ts';
+import { requiredSteps } from '../../slots/account.ts';
+import { signInExtras } from '../../slots/native.ts';
 import { ResetAccess } from './reset-access.tsx';
-
-const required = () => import('../legal/onboarding.tsx');
 
 export function SignIn({ heading = hasCustomName ? appName : new URL(serverOrigin()).hostname }: { heading?: string }) {
   const why = signInReason(closeCode.value);
@@ -45,7 +43,7 @@ export function SignIn({ heading = hasCustomName ? appName : new URL(serverOrigi
       <>
         <main class="empty-state sign-in full-page">
           <Logo />
-          <Lazy load={required} name="RequiredSteps" />
+          {requiredSteps.first()}
         </main>
         <SheetHost />
       </>
@@ -88,7 +86,7 @@ export function SignIn({ heading = hasCustomName ? appName : new URL(serverOrigi
             )}
           </>
         )}
-        <Slot name="signIn" />
+        {signInExtras.render()}
       </main>
       <SheetHost />
     </>

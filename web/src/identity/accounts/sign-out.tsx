@@ -2,13 +2,13 @@
 
 import { kith } from '../../api/client.ts';
 import { connected } from '../../api/socket.ts';
-import { loadOnlyCopy, mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { loadLocalState } from '../../store/nearby.ts';
-import { callsLoaded } from '../../messaging/calls/entry.ts';
 import { stopPush } from '../../messaging/push/entry.ts';
 import { outbox } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
+import { mayHoldHistory } from '../../store/encrypted-history.ts';
+import { signOutSteps, signOutWarnings } from '../../slots/account.ts';
 
 /** withUnsentWarning appends a warning about unsent changes, if there are any. */
 export const withUnsentWarning = (description: string) =>
@@ -28,19 +28,17 @@ export async function endSession(options?: { isRevoked: boolean }): Promise<void
   await Promise.allSettled([stopPush(), kith.signOut(options)]); // A step that fails does not stop the others.
 }
 
-/** signOut loads the warning about encrypted chats first, so that the user cannot confirm before it appears. */
 export async function signOut() {
-  const onlyCopy = mayHoldHistory() ? await loadOnlyCopy().catch(() => undefined) : undefined;
+  const warnings = await Promise.all(signOutWarnings.all());
   confirm(
     t.signOutHere,
     withUnsentWarning(signOutWarning()),
     t.signOut,
     async () => {
-      if (callsLoaded.value)
-        await import('../../messaging/calls/actions.ts').then((m) => m.hangUpBeforeSignOut()).catch(() => {});
+      await Promise.all(signOutSteps.all());
       await endSession();
       location.assign(location.pathname);
     },
-    onlyCopy && <onlyCopy.BeforeSignOut />,
+    warnings,
   );
 }

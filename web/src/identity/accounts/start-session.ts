@@ -3,12 +3,12 @@
 
 import { reconnectOnChanges } from '../../api/reconnect.ts';
 import { inPortal } from '../../api/session.ts';
-import { startEncryption } from '../../e2ee/encryption/start.ts';
 import { loadFeatures } from '../../store/features.ts';
 import { startPresence } from '../../store/presence.ts';
 import { startPush } from '../../messaging/push/entry.ts';
 import { startSync } from '../../store/sync.ts';
-import { serverOrigin } from '../../api/platform.ts';
+import { deviceState, isEncryptionAvailable } from '../../store/encryption.ts';
+import { sessionStarts } from '../../slots/shell.ts';
 
 const loadFileRules = async () => (await import('../../messaging/files/upload.ts')).fileRules;
 
@@ -18,8 +18,7 @@ export async function startSession() {
   if (inPortal) return startSync();
   startPresence();
   await Promise.all([startSync({ loadFileRules }), loadFeatures()]);
-  startEncryption();
+  if (!isEncryptionAvailable()) deviceState.value = 'unavailable';
   startPush();
-  if (serverOrigin() !== location.origin) return; // The Kith app contains the client's files.
-  if (import.meta.env.PROD && 'serviceWorker' in navigator) import('../../offline.ts').catch(() => {}); // If offline, the next page load retries.
+  sessionStarts.all();
 }

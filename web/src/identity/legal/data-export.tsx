@@ -6,7 +6,6 @@ import type { GetExportResponse, ExportTimes } from '@kith/sdk/types';
 import { httpCall } from '../../api/http.ts';
 import { connected } from '../../api/socket.ts';
 import { inPortal, randomId } from '../../api/session.ts';
-import { openFilePicker } from '../../components/file-picker.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { dismissExportWarning, exportState } from './export-state.ts';
@@ -14,8 +13,9 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { serverNow, toDeviceDelay } from '../../store/time.ts';
 import { formatBytes, formatDateTime, t } from '../../i18n/index.ts';
 import { DeleteAccount } from './delete-account.tsx';
-import { hasEncryptedChats, mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { deviceState } from '../../store/encryption.ts';
+import { exportButtons } from '../../slots/account.ts';
+import { hasEncryptedChats, mayHoldHistory } from '../../store/encrypted-history.ts';
 import { saveExport } from './save-export.ts';
 import { strings } from './strings.ts';
 
@@ -101,9 +101,6 @@ export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
   );
 }
 
-const pickExport = () =>
-  openFilePicker('.zip', false, async ([file]) => (await import('../import/sheet.tsx')).openImport(file!));
-
 /** encryptedNote says whether an export on this device has the encrypted chats. */
 function encryptedNote(): string {
   if (inPortal || !(hasEncryptedChats.value || mayHoldHistory())) return '';
@@ -179,11 +176,7 @@ function Card({ now: { times, next_allowed_at: again }, online, canImport, refre
             {strings.stopCopy}
           </button>
         )}
-        {canImport && (
-          <button class="button little" disabled={!online} onClick={pickExport}>
-            {strings.importData}
-          </button>
-        )}
+        {canImport && exportButtons.render(online)}
         <button
           class="button little bad"
           onClick={() =>

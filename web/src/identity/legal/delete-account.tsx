@@ -7,14 +7,13 @@ import { httpCall } from '../../api/http.ts';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { inPortal } from '../../api/session.ts';
 import type { DeletionPolicyResponse } from '@kith/sdk/types';
-import { loadOnlyCopy, mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
 import { Icon, type IconName } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { deletedRoute } from '../accounts/close-codes.ts';
 import { endSession } from '../accounts/sign-out.tsx';
 import { me, person } from '../../store/state.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
+import { deletionNotes, deletionWarnings } from '../../slots/account.ts';
 import { strings } from './strings.ts';
 
 /** leave erases the user's local data and reloads to show the deletion confirmation. */
@@ -65,12 +64,10 @@ export function DeleteAccount() {
   return (
     <Sheet title={strings.deleteAccount}>
       <form class="form scroll" onSubmit={go}>
-        {!inPortal && mayHoldHistory() && <Lazy load={loadOnlyCopy} name="BeforeDeletion" quiet />}
+        {!inPortal && deletionWarnings.render()}
         <Consequences title={strings.whatIsDeleted} icon="bin" items={deleted} />
         <Consequences title={strings.whatIsKept} icon="check" items={kept} />
-        {!inPortal && (
-          <Lazy load={() => import('../../billing/ads/deletion-notes.tsx')} name="DeletionNotes" props={{}} quiet />
-        )}
+        {!inPortal && deletionNotes.render()}
         <p class="small">{seconds ? strings.backFor(formatDuration(seconds)) : strings.noWayBack}</p>
         <p class="small soft" id="confirmation">
           {username ? strings.typeUsername(username) : strings.typeCode(code)}

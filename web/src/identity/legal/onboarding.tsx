@@ -9,10 +9,10 @@ import { randomId } from '../../api/session.ts';
 import type { GetTermsResponse } from '@kith/sdk/types';
 import { signOut } from '../accounts/sign-out.tsx';
 import { language, formatDateTime, t } from '../../i18n/index.ts';
-import { Lazy } from '../../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';
 import { AcceptTerms } from './terms.tsx';
 import { countries } from '../../i18n/countries.ts';
+import { supportViews, suspensionViews } from '../../slots/account.ts';
 import { strings } from './strings.ts';
 
 /** A required step, with the data for its screen. */
@@ -83,11 +83,7 @@ export function RequiredSteps() {
       {step?.is === 'BE_REINSTATED' && (
         <>
           <h1>{strings.suspended}</h1>
-          <Lazy
-            load={() => import('../../moderation/help/account-status.tsx')}
-            name="SuspendedAccount"
-            props={{ onReinstated: () => go(Promise.resolve()) }}
-          />
+          {suspensionViews.first(() => go(Promise.resolve()))}
           {runBy}
           {again}
         </>
@@ -116,7 +112,7 @@ export function RequiredSteps() {
         <>
           <h1>{strings.tooYoung}</h1>
           <p class="soft">{step.until > 0 && strings.askAgain(formatDateTime(step.until))}</p>
-          <Lazy load={() => import('../../moderation/help/help.tsx')} name="Help" props={{}} />
+          {supportViews.first()}
           {runBy}
         </>
       )}

@@ -2,7 +2,8 @@
 
 import { inPortal } from '../../api/session.ts';
 import { exportName, fetchExport } from '../../components/download.ts';
-import { mayHoldHistory } from '../../e2ee/encryption/feature.tsx';
+import { exportWriters } from '../../slots/account.ts';
+import { mayHoldHistory } from '../../store/encrypted-history.ts';
 import { saveBlob } from '../../ui/save-file.ts';
 import { strings } from './strings.ts';
 
@@ -12,12 +13,12 @@ export async function saveExport(
   onStatus = (_status: string) => {},
 ): Promise<string> {
   const base = await fetchExport('/v1/export', onBytes);
-  if (inPortal || !mayHoldHistory()) {
+  if (inPortal || !mayHoldHistory() || !exportWriters.isFilled) {
     saveBlob(base, exportName());
     return '';
   }
   try {
-    return await (await import('../../e2ee/encryption/export.ts')).saveChats(exportName(), onStatus, base);
+    return await exportWriters.first(exportName(), onStatus, base)!;
   } catch {
     saveBlob(base, exportName());
     throw new Error(strings.encryptedNotAdded);

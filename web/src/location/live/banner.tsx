@@ -6,11 +6,11 @@ import type { OwnLiveResponseItem as Item } from '@kith/sdk/types';
 import { titleOf } from '../../store/titles.ts';
 import { formatDistance } from '../map/distance.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { openSheet } from '../../ui/sheet.tsx';
 import { toChat } from '../../route.ts';
 import { dialog, me, nameOf, person } from '../../store/state.ts';
 import { onEvent } from '../../store/sync.ts';
 import { formatTime, t } from '../../i18n/index.ts';
+import { privacyRuleSheets } from '../../slots/settings.ts';
 import './location.css';
 import { ownShares } from './state.ts';
 import { stop, stopping, locationError } from './sender.ts';
@@ -82,7 +82,7 @@ function nameable(conversation: number) {
   return chat?.settings?.hidden ? undefined : chat;
 }
 
-const openRule = async () => openSheet((await import('../../app/settings/privacy.tsx')).ruleSheet('SEE_LIVE'));
+const openRule = () => privacyRuleSheets.first('SEE_LIVE');
 
 /**
  * came is the latest proximity alert. It is shown until the user dismisses it or either live location

@@ -1,5 +1,4 @@
-// The user's own active live locations. This is the only file in this directory that is in the initial
-// bundle.
+// The user's own active live locations. This module is in the initial bundle.
 
 import type { OwnLiveResponse } from '@kith/sdk/types';
 import { userResource } from '../../store/resource.ts';

@@ -9,8 +9,6 @@ import { openDirect } from '../../store/directs.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
-import { Slot } from '../../ui/slot.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { fetchAllPages } from '../../store/resource.ts';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
@@ -18,6 +16,8 @@ import { onEvent, fetchProfiles } from '../../store/sync.ts';
 import { toDeviceDelay, serverNow } from '../../store/time.ts';
 import { t, locale } from '../../i18n/index.ts';
 import { encountersPurpose } from '../../store/nearby.ts';
+import { encountersExtras } from '../../slots/native.ts';
+import { openPerson } from '../../slots/people.ts';
 import { askAge, hasAge } from './ask-age.tsx';
 import { partOfDay } from './part-of-day.ts';
 import { strings } from './strings.ts';
@@ -56,7 +56,7 @@ export function Encounters() {
           </button>
         </p>
       )}
-      {met.on && <Slot name="encounters" />}
+      {met.on && encountersExtras.render()}
       {met.on && !met.people?.length && <p class="note small soft">{strings.metNobody}</p>}
       {Boolean(met.people?.length) && (
         <ul class="nearby-list encounters" aria-label={strings.met}>

@@ -16,7 +16,7 @@ import { serverNow } from '../../store/time.ts';
 import { formatFutureTime, formatDuration, t } from '../../i18n/index.ts';
 import { position } from './locate.ts';
 import { nearbyEnabled } from '../../store/nearby.ts';
-import { parsePoint, formatPoint } from './spots.ts';
+import { formatPoint, parsePoint } from '../map/coordinates.ts';
 import { strings } from './strings.ts';
 
 export function GroupPlace({

@@ -10,13 +10,13 @@ import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { nameOf, person } from '../../store/state.ts';
 import { onEvent, fetchProfiles } from '../../store/sync.ts';
 import { toDeviceDelay } from '../../store/time.ts';
 import { activeFilters } from './filters.tsx';
 import { find, without, type NearbyResults } from './results.ts';
 import { nearby } from '../../store/nearby.ts';
+import { openPerson } from '../../slots/people.ts';
 import { strings } from './strings.ts';
 
 /** The polling interval while the tab is visible, in ms. */

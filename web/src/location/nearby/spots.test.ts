@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { parsePoint } from '../map/coordinates.ts';
 import type { Viewport } from '../map/view.tsx';
-import { fetchPlaces, distanceKm, fetchListings, layoutPins, parsePoint } from './spots.ts';
+import { fetchPlaces, distanceKm, fetchListings, layoutPins } from './spots.ts';
 
 const at = (conversation_id: number, latitude: number, longitude: number, members = 1) => ({
   conversation_id,

@@ -11,8 +11,6 @@ export const callsLoaded = signal(false);
 /** callsEnabled is true if the tenant offers calls. */
 export const callsEnabled = signal(false);
 
-export const loadChatCalls = () => import('./ui/chat.tsx');
-
 const load = () => import('./incoming.ts');
 
 /** Retry delay after a transient error, in ms. */

@@ -2,8 +2,8 @@
 
 import type { Contact } from '@kith/sdk/types';
 import { truncate } from '../../components/text/preview.ts';
-import { openPerson } from '../../users/people/feature.tsx';
 import { compactNumber } from '../../i18n/digits.ts';
+import { openPerson } from '../../slots/people.ts';
 import { Avatar, PersonAvatar } from '../../ui/avatar.tsx';
 import { strings } from './strings.ts';
 

@@ -1,6 +1,6 @@
 // Buttons that share the displayed content with an assistant for a single question.
 
-import { askAbout, type GrantScope } from '../../automation/assistant/ask.ts';
+import { assistantQuestions, type GrantScope } from '../../slots/catch-up.ts';
 import { assistantForScope } from '../../store/assistants.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { strings } from './strings.ts';
@@ -13,9 +13,9 @@ interface Props {
 
 export function AskAssistant({ about, question, label }: Props) {
   const assistant = assistantForScope(about.scope);
-  if (!assistant) return null;
+  if (!assistant || !assistantQuestions.isFilled) return null;
   return (
-    <button class="button little ask-assistant" onClick={() => void askAbout(about, question)}>
+    <button class="button little ask-assistant" onClick={() => void assistantQuestions.first(about, question)}>
       <Icon name="ask" small />
       <span class="truncate">{label(assistant.name ?? '')}</span>
     </button>

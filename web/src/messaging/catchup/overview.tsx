@@ -21,7 +21,7 @@ import { strings } from './strings.ts';
 /** The search query. It outlives the component so that Back restores the results, but is never persisted. */
 const query = signal('');
 
-export default function Overview() {
+export function CatchUpOverview() {
   const typed = useSignal(query.peek());
   const field = useRef<HTMLInputElement>(null);
   const seek = (words: string) => {

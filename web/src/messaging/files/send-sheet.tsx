@@ -5,7 +5,6 @@ import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { Switch } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { setDraft, draftIn } from '../../store/drafts.ts';
@@ -18,13 +17,15 @@ import { formatBytes, t } from '../../i18n/index.ts';
 import { maxEncryptedBytes } from '../../store/message-content.ts';
 import { FileRow } from './document.tsx';
 import { clearDraft, useDraft, writeDraft } from '../../components/form-drafts.ts';
-import { openFilePicker, pickedFilesForm, type PickedFiles } from '../../components/file-picker.ts';
+import { openFilePicker } from '../../components/file-picker.ts';
 import { inspectFile, looksLikeMedia, type PickedFile } from './inspect.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { useObjectUrl } from './common.tsx';
 import { sendFiles } from './send.ts';
 import { strings } from './strings.ts';
 import { composerField } from '../../ui/keyboard.ts';
+import { limitHints } from '../../slots/limits.ts';
+import { pickedFilesForm, type PickedFiles } from './pick.ts';
 
 /**
  * The file count is limited because each file gets a preview. The caption length matches the server's
@@ -249,14 +250,9 @@ function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDoc
           />
         </label>
         {tools.view}
-        {!isEncrypted(d.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && (
-          <Lazy
-            load={() => import('../../billing/premium/prompts.tsx')}
-            name="PremiumHint"
-            props={{ limit: 'max_file_bytes' }}
-            quiet
-          />
-        )}
+        {!isEncrypted(d.conversation_id) &&
+          offered.value.some(({ file }) => file.size > largest.value) &&
+          limitHints.render('max_file_bytes')}
         <footer class="form-actions">
           <button
             type="button"

@@ -18,6 +18,7 @@ import { encryptedPrefix, itemsOf, textOf, withCaption } from '../../store/messa
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
 import { requeue } from './unsend.ts';
 import { offerUndo } from '../../ui/undo.tsx';
+import { animationSends } from '../../slots/chat.ts';
 import { strings } from './strings.ts';
 
 export type { AddFile };
@@ -99,8 +100,7 @@ export function sendFiles(
     takeReply(conversation),
   );
   if (how.once || isSecret(conversation) || autoDelete(conversation).value) return; // These must leave no copy.
-  for (const { file, kind, animation } of shown)
-    if (animation && kind === 'image') import('../gifs/recent.ts').then((m) => m.addRecent(file)).catch(() => {}); // The list is optional.
+  for (const { file, kind, animation } of shown) if (animation && kind === 'image') animationSends.all(file);
 }
 
 export const voiceFileName = ({ type }: Blob) =>

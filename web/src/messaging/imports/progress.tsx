@@ -8,8 +8,8 @@ import { formatNumber, locale, t } from '../../i18n/index.ts';
 import { navigate, toChat } from '../../route.ts';
 import { openSoon } from '../../store/directs.ts';
 import { dialog } from '../../store/state.ts';
-import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
+import { inviteButtons } from '../../slots/details.ts';
 import { AlreadyImported, processed, type Report } from './importer.ts';
 import { dismissImport, isActive, startImport, stopImport, type Job } from './job.ts';
 import { Counts, noteCounts, Step, Warning, type Count } from './step.tsx';
@@ -181,12 +181,11 @@ function openChat(conversation_id: number) {
 
 function Invite({ conversation }: { conversation: number }) {
   const d = dialog(conversation);
-  const load = () => import('../../chats/groups/invite-buttons.tsx');
   return (
     <Sheet title={t.invitePeople}>
       <div class="pad">
         <p class="soft">{strings.inviteHint}</p>
-        {d && <Lazy load={load} name="InviteButtons" props={{ dialog: d }} />}
+        {d && inviteButtons.first(d)}
       </div>
     </Sheet>
   );

@@ -1,28 +1,17 @@
 // The message context menu.
 
-import { isSaved, moderates, isService, type Dialog } from '../../store/dialog.ts';
+import { isSaved, moderates, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { isLost, type Message, without } from '@kith/sdk/log';
 import { enqueue } from '../../store/outbox.ts';
 import { log, me, nameOf, person } from '../../store/state.ts';
 import { serverNow } from '../../store/time.ts';
-import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../../store/message-content.ts';
 import { isSecret } from '../../store/encryption.ts';
-import { reportMessage } from '../../slots/reports.ts';
 import { copyUrl } from '../../components/copy-link.tsx';
-import { openImportedAuthor } from '../imports/entry.ts';
 import { openMenu, type MenuItem } from '../../ui/menu.tsx';
 import { confirm } from '../../ui/sheet.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { t } from '../../i18n/index.ts';
-import {
-  isRequested,
-  isTranscribable,
-  isTranslatable,
-  loadTranslationView,
-  requestKey,
-} from '../../automation/translate/state.ts';
 import { toggleSelected } from './selection.ts';
 import { replyTo, edit, editable } from './composer.tsx';
 import { messageLink } from './link.ts';
@@ -37,6 +26,9 @@ import { openParticipants } from './open-participants.ts';
 import { canStartThread } from './thread-link.tsx';
 import { isThread, threads } from '../../store/threads.ts';
 import { findInActivePane } from '../../ui/keyboard.ts';
+import { messageMenuItems } from '../../slots/message.ts';
+import { openPerson } from '../../slots/people.ts';
+import { reminderItems } from '../../slots/catch-up.ts';
 
 export function messageMenu(event: Event, d: Dialog, message: Message) {
   const conversation = d.conversation_id!;
@@ -64,17 +56,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         name: t.saveMessage,
         act: async () => (await import('./saved.ts')).saveMessage(conversation, seq),
       },
-    text &&
-      isTranslatable(d, message.body) && {
-        icon: 'globe',
-        name: isRequested(d, seq) ? t.originalOnly : t.translate,
-        act: async () => (await loadTranslationView()).toggle(requestKey(d, seq)),
-      },
-    isTranscribable(d, message.body) && {
-      icon: 'mic',
-      name: isRequested(d, seq, true) ? t.hideTranscript : t.transcribe,
-      act: async () => (await loadTranslationView()).toggle(requestKey(d, seq, true), true),
-    },
+    ...messageMenuItems.content.all(d, message),
     editable(d, message) &&
       d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     mine &&
@@ -90,12 +72,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       name: pinned ? t.unpin : t.pin,
       act: () => setPinned(conversation, message, !pinned),
     },
-    !encrypted &&
-      !isThread(d) && {
-        icon: 'bell',
-        name: t.remindMe,
-        act: () => void openRemind(conversation, seq, text, message.at),
-      },
+    !encrypted && !isThread(d) && reminderItems.first(conversation, seq, text, message.at),
     closable(d, message) && {
       icon: 'poll',
       name: t.closePoll,
@@ -108,11 +85,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         name: t.profileOf(nameOf(person(message.by))),
         act: () => void openPerson(message.by!),
       },
-    isClaimable(d, message) && {
-      icon: 'people',
-      name: t.importedAuthor,
-      act: () => void openImportedAuthor(conversation, message.body.imported!),
-    },
+    ...messageMenuItems.author.all(d, message),
     tellsReaders(d, message) && {
       icon: 'read',
       name: t.who.reads,
@@ -124,21 +97,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       act: () => void openParticipants('reactions', d, message),
     },
     !isThread(d) && { icon: 'check', name: t.select, act: () => toggleSelected(conversation, message) },
-    !mine &&
-      message.by &&
-      d.info?.type === 'GROUP' &&
-      moderates(d, 'BAN') && {
-        icon: 'out',
-        name: t.removeAuthor,
-        act: async () => (await import('../../chats/groups/moderation.tsx')).askBan(conversation, message.by!),
-      },
-    !mine &&
-      !isService(d) &&
-      (message.by || d.info?.role !== 'OWNER') && {
-        icon: 'flag',
-        name: t.report,
-        act: () => reportMessage(d, message),
-      },
+    ...messageMenuItems.safety.all(d, message),
     !isSecret(conversation) &&
       !isThread(d) && {
         icon: 'bin',
@@ -172,10 +131,6 @@ export function describeRevoke(conversation: number, hasReplies = false): string
   if (isEncrypted(conversation)) return t.deleteKeepsCopies;
   return hasReplies ? t.deleteWithThread : t.deleteForAllDescription;
 }
-
-/** isClaimable reports whether a message has an imported author whom the user could claim. Threads list no authors. */
-export const isClaimable = (d: Dialog, { by, body }: Message) =>
-  !by && Boolean(body.imported?.author) && d.info?.type === 'GROUP' && !d.visitor && !isThread(d);
 
 /** Server limits on group size and message age (in ms) for listing who read a message. */
 const readersAmong = 100;

@@ -2,13 +2,14 @@
 
 import { h } from 'preact';
 import type { Dialog } from '../../store/dialog.ts';
-import { pickFiles, takePhoto } from '../../components/file-picker.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { openMenu } from '../../ui/menu.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { isThread } from '../../store/threads.ts';
 import { t } from '../../i18n/index.ts';
 import { nativeApp } from '../../api/platform.ts';
+import { attachItems } from '../../slots/chat.ts';
+import { pickFiles, takePhoto } from '../files/pick.ts';
 
 export function attachMenu(event: Event, dialog: Dialog) {
   openMenu(event, t.add, [
@@ -29,13 +30,6 @@ export function attachMenu(event: Event, dialog: Dialog) {
       name: t.contact,
       act: async () => (await import('../cards/share-contact.tsx')).shareContact(dialog.conversation_id!),
     },
-    {
-      icon: 'place',
-      name: t.location,
-      async act() {
-        const { ShareLocation } = await import('../../location/live/start.tsx');
-        openSheet(() => h(ShareLocation, { dialog }));
-      },
-    },
+    ...attachItems.all(dialog),
   ]);
 }

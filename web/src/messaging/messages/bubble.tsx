@@ -4,17 +4,12 @@ import { useState } from 'preact/hooks';
 import { mayBeSent } from '@kith/sdk';
 import { connected as online } from '../../api/socket.ts';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
-import { loadChatScreens } from '../../e2ee/encryption/feature.tsx';
 import { botUsername, hasPosts, isService, type Dialog } from '../../store/dialog.ts';
 import { type Message, find } from '@kith/sdk/log';
 import { resend, pending, uploading, type OutboxItem } from '../../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../../store/state.ts';
-import { answersModule } from '../../automation/assistant/entry.tsx';
-import { commandSender } from '../../automation/bots/feature.tsx';
-import { loadChatCalls } from '../calls/entry.ts';
 import { LinkCard } from '../cards/link-card.tsx';
 import { Ticks } from '../../components/read-status.tsx';
-import { openImportedAuthor } from '../imports/entry.ts';
 import { authorName, authorOf, importedName } from '../../store/titles.ts';
 import { captionOf, refOf } from '../../store/message-content.ts';
 import { AttachmentFrame, frameOf } from '../files/frame.tsx';
@@ -25,11 +20,9 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { openMenu } from '../../ui/menu.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { toChat } from '../../route.ts';
 import { formatTime, formatDateTime, t } from '../../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../../automation/translate/state.ts';
-import { isClaimable, messageMenu } from './actions.tsx';
+import { messageMenu } from './actions.tsx';
 import { selectionHandlers } from './selection.ts';
 import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { previewText } from '../../components/text/preview.ts';
@@ -41,6 +34,16 @@ import { hostOf, maskSpoilers } from '@kith/sdk/rich-text/spans';
 import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
 import { hasThreads } from '../../store/threads.ts';
 import { discardWithUndo } from '../files/unsend.ts';
+import {
+  authorHandlers,
+  commandHandlers,
+  generatedContents,
+  messageButtons,
+  messageContents,
+  messageNotes,
+  undecryptedContents,
+} from '../../slots/message.ts';
+import { openPerson } from '../../slots/people.ts';
 import { DeletedBubble } from './deleted-bubble.tsx';
 import { opens } from './menu-handlers.ts';
 import { ThreadLink } from './thread-link.tsx';
@@ -76,7 +79,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
     return (
       <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
         <span class="sr">{`${by}, ${formatTime(message.at)}: `}</span>
-        <Lazy load={loadChatScreens} name="Undecrypted" props={{ status }} quiet />
+        {undecryptedContents.first(status)}
       </div>
     );
   const trusted = d.side !== 'ASKED'; // Don't load media until the message request is accepted.
@@ -84,8 +87,10 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
   const preview = body.content.text?.preview;
   const sticker = (trusted || body.content.sticker?.pack === 'builtin') && stickerOf(body.content);
-  const onCommand = commandSender(d, message.by);
-  const Generated = body.generated && answersModule()?.GeneratedMessage;
+  const onCommand = commandHandlers.first(d, message.by);
+  const openAuthor = authorHandlers.first(d, message);
+  const featureContent =
+    (body.generated && generatedContents.first(conversation, message)) || messageContents.first(d, message);
   return (
     <div
       class={`bubble ${imageUrl ? 'photo' : (frame?.kind ?? '')}`}
@@ -119,8 +124,8 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           dir="auto"
           tabIndex={-1}
           aria-hidden="true"
-          disabled={!isClaimable(d, message)}
-          onClick={() => void openImportedAuthor(conversation, imported!)}
+          disabled={!openAuthor}
+          onClick={openAuthor}
         >
           <span class="truncate">{plainName}</span>
         </button>
@@ -137,78 +142,27 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       {imported?.original_at && <span class="from">{t.originalTime(formatDateTime(imported.original_at))}</span>}
       {body.via_bot && <span class="from">{t.viaBot(botUsername(body.via_bot))}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
-      {Generated ? (
-        <Generated conversation={conversation} message={message} />
+      {featureContent ? (
+        featureContent
       ) : isPoll(body) ? (
         <Poll dialog={d} message={message} />
       ) : sticker ? (
         <StickerFrame sticker={sticker} place={{ conversation_id: conversation, seq: message.seq }} />
-      ) : body.content.location || body.content.live ? (
-        <div class="embed">
-          <Lazy
-            load={place}
-            name="LocationMessage"
-            props={{ content: body.content, conversation, seq: message.seq }}
-            quiet
-          />
-        </div>
-      ) : body.content.invoice || body.content.payment_receipt ? (
-        <div class="embed">
-          <Lazy
-            load={() => import('../../automation/bots/payment-message.tsx')}
-            name="PaymentMessage"
-            props={{ dialog: d, message }}
-            quiet
-          />
-        </div>
-      ) : body.content.call ? (
-        <div class="call-frame">
-          <Lazy
-            load={loadChatCalls}
-            name="CallRecordMessage"
-            props={{ dialog: d, record: body.content.call, mine: message.by === me.value }}
-            quiet
-          />
-        </div>
       ) : body.content.link ? (
         <LinkCard
           link={trusted ? body.content.link : { url: body.content.link.url }}
           conversation={conversation}
           seq={message.seq}
         />
-      ) : body.content.shared_post && trusted ? (
-        <div class="embed post-embed">
-          <Lazy load={shared} name="SharedPost" props={body.content.shared_post} quiet />
-        </div>
       ) : frame ? (
         <AttachmentFrame content={body.content} conversation={conversation} message={message} onCommand={onCommand} />
       ) : (
         <Content message={body} imageUrl={imageUrl} onCommand={onCommand} />
       )}
-      {isRequested(d, message.seq, true) && (
-        <Lazy
-          load={loadTranslationView}
-          name="MessageTranslation"
-          props={{ conversation, seq: message.seq, content: message.body.content!, chosen: true, audio: true }}
-          quiet
-        />
-      )}
       {trusted && preview && (
         <LinkCard link={preview} conversation={conversation} seq={edit ? undefined : message.seq} />
       )}
-      {(isRequested(d, message.seq) || (isRequested(d) && message.by !== me.value)) && isTranslatable(d, body) && (
-        <Lazy
-          load={loadTranslationView}
-          name="MessageTranslation"
-          props={{
-            conversation,
-            seq: message.seq,
-            content: message.body.content!,
-            chosen: isRequested(d, message.seq),
-          }}
-          quiet
-        />
-      )}
+      {messageNotes.render(d, message)}
       <span class="timestamp" title={formatDateTime(message.at)}>
         {body.generated && !body.generated.notice && (
           <>
@@ -231,14 +185,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         {edit ? <Icon name="clock" small /> : !imported && <Ticks read={read} />}
       </span>
       <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor || d.former} />
-      {trusted && body.markup?.kind === 'INLINE_KEYBOARD' && (
-        <Lazy
-          load={() => import('../../automation/bots/keyboard.tsx')}
-          name="InlineKeyboard"
-          props={{ dialog: d, message }}
-          quiet
-        />
-      )}
+      {trusted && messageButtons.render(d, message)}
       {hasThreads(d) && <ThreadLink dialog={d} seq={message.seq} />}
       <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
       {isHovered && <HoverActions dialog={d} message={message} />}
@@ -247,8 +194,6 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
 }
 
 const contact = () => import('../cards/contact-card.tsx');
-const place = () => import('../../location/live/message.tsx');
-const shared = () => import('../../community/tribes/shared-post.tsx');
 
 /** bundledImageOf returns the URL of a message's image if that image ships with the app. */
 function bundledImageOf(message: Message['body']): string | undefined {

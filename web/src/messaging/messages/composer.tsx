@@ -14,7 +14,6 @@ import { dialog, log, me } from '../../store/state.ts';
 import { throttled } from '../../api/throttle.ts';
 import { onEvent } from '../../store/sync.ts';
 import { takesCaption, textOf, withCaption } from '../../store/message-content.ts';
-import { useFileDrop, useRestoredFiles } from '../../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
 import { recordingIn } from '../files/recordings.ts';
 import { isSendKey } from '../../ui/appearance.ts';
@@ -46,6 +45,8 @@ import { stillEditable } from '../../store/message-limits.ts';
 import { isPoll } from './polls.ts';
 import { isThread } from '../../store/threads.ts';
 import { fetchMessage } from '../../store/fetch-message.ts';
+import { composerButtons, composerPanels } from '../../slots/chat.ts';
+import { useFileDrop, useRestoredFiles } from '../files/pick.ts';
 
 interface ComposerState extends RichText {
   answers?: Message;
@@ -240,14 +241,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
         submit();
       }}
     >
-      {text[0] === '@' && !edits && !asks && !encrypted && !inThread && (
-        <Lazy
-          load={() => import('../../automation/inline/panel.tsx')}
-          name="InlinePanel"
-          props={{ conversation, text }}
-          quiet
-        />
-      )}
+      {!edits && !asks && composerPanels.render(d, text)}
       <PreviewBar preview={preview} />
       {about && (
         <div class="about">
@@ -292,14 +286,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
         onSelect={(e) => mentions.moved(e.currentTarget)}
         onKeyDown={keys}
       />
-      {Boolean(d.info?.bots) && !edits && (
-        <Lazy
-          load={() => import('../../automation/bots/composer.tsx')}
-          name="BotControls"
-          props={{ dialog: d, field }}
-          quiet
-        />
-      )}
+      {!edits && composerButtons.render(d, field)}
       <button
         type="button"
         class="icon"

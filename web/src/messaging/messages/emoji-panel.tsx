@@ -3,16 +3,13 @@
 import { signal } from '@preact/signals';
 import { Picker as EmojiPicker, prepare } from '../../components/emoji/picker.tsx';
 import { t } from '../../i18n/index.ts';
+import { pickerTabs, type PickerTab } from '../../slots/chat.ts';
 import { closeMenu, openMenu, type MenuPosition } from '../../ui/menu.tsx';
-import { GifPicker } from '../gifs/picker.tsx';
 import { StickerPicker } from '../stickers/picker.tsx';
 import './emoji-panel.css';
 
-const tabs = ['emoji', 'stickers', 'gifs'] as const;
-type Tab = (typeof tabs)[number];
-
 /** The panel reopens on the tab that was last used, unless the user is typing. */
-const currentTab = signal<Tab>('emoji');
+const currentTab = signal('emoji');
 
 interface PanelProps {
   conversation: number;
@@ -33,12 +30,17 @@ function Panel({ conversation, insert, emojiOnly }: PanelProps) {
     if (event instanceof KeyboardEvent || (event as MouseEvent).detail === 0) closeMenu(); // Clicks can add several.
     insert(emoji);
   };
+  const tabs: PickerTab[] = [
+    { name: 'emoji', title: t.emoji, view: <EmojiPicker choose={chooseEmoji} /> },
+    { name: 'stickers', title: t.stickers, view: <StickerPicker conversation={conversation} /> },
+    ...pickerTabs.all(conversation),
+  ];
   const tab = currentTab.value;
   return (
     <div class="emoji-panel">
       {!emojiOnly && (
         <div class="tabs">
-          {tabs.map((name) => (
+          {tabs.map(({ name, title }) => (
             <button
               key={name}
               type="button"
@@ -48,14 +50,12 @@ function Panel({ conversation, insert, emojiOnly }: PanelProps) {
                 currentTab.value = name;
               }}
             >
-              {t[name]}
+              {title}
             </button>
           ))}
         </div>
       )}
-      {tab === 'emoji' && <EmojiPicker choose={chooseEmoji} />}
-      {tab === 'stickers' && <StickerPicker conversation={conversation} />}
-      {tab === 'gifs' && <GifPicker conversation={conversation} />}
+      {tabs.find(({ name }) => name === tab)?.view}
     </div>
   );
 }

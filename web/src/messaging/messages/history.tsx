@@ -4,13 +4,12 @@
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
 import type { Content } from '@kith/sdk/types';
-import { isBot, type Dialog } from '../../store/dialog.ts';
+import type { Dialog } from '../../store/dialog.ts';
 import { messagesOf, type Log } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { pendingMessages } from '../../store/pending-messages.ts';
 import { me } from '../../store/state.ts';
 import { catchingUp, reactions, trackConversation } from '../../store/sync.ts';
-import { Answers } from '../../automation/assistant/entry.tsx';
 import { refOf } from '../../store/message-content.ts';
 import { useActivity } from './activity.ts';
 import { moveFocusSideways } from '../../ui/keyboard.ts';
@@ -26,6 +25,7 @@ import { MessageGroups } from './message-groups.tsx';
 import { useGestures } from './quick-actions.tsx';
 import { HistoryView } from './view.ts';
 import { isThread } from '../../store/threads.ts';
+import { lastRows } from '../../slots/chat.ts';
 import { useThreadCounts } from './thread-link.tsx';
 
 export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
@@ -69,23 +69,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
       >
         <ol class="log" data-protected={d.info?.protected || undefined}>
           <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
-          {view.atNow() && <Answers dialog={d} rows={rows} />}
-          {view.atNow() && d.info?.type === 'CHANNEL' && d.info.username && (
-            <Lazy
-              load={() => import('../../billing/sponsored/message.tsx')}
-              name="SponsoredSlot"
-              props={{ conversation }}
-              quiet
-            />
-          )}
-          {view.atNow() && isBot(d.peer) && (
-            <Lazy
-              load={() => import('../../automation/bots/draft.tsx')}
-              name="BotDraft"
-              props={{ dialog: d, rows }}
-              quiet
-            />
-          )}
+          {view.atNow() && lastRows.render(d, rows)}
         </ol>
       </div>
       <FloatingDate conversation={conversation} scrolledTo={view.scrolledTo} />

@@ -1,33 +1,25 @@
 // Groups consecutive messages from one sender under a single avatar, if they are less than 5 minutes
 // apart.
 
-import type { ComponentChildren } from 'preact';
+import { Fragment, type ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '@kith/sdk/types';
-import { loadBotStart } from '../../automation/bots/feature.tsx';
-import { loadChatScreens } from '../../e2ee/encryption/feature.tsx';
-import { hasPosts, isBot, isService, type Dialog } from '../../store/dialog.ts';
-import { isEncrypted } from '../../store/encrypted.ts';
+import { hasPosts, isService, type Dialog } from '../../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../../store/outbox.ts';
 import { log, me, nameOf, person } from '../../store/state.ts';
-import { openMissed } from '../catchup/entry.ts';
 import { useReadThrough, wasRead } from '../../components/read-status.tsx';
-import { isGroupOrChannel } from './activity.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
-import { openPerson } from '../../users/people/feature.tsx';
 import { sameDay, t } from '../../i18n/index.ts';
-import { openImportedAuthor } from '../imports/entry.ts';
 import { authorOf, importedName } from '../../store/titles.ts';
-import { isClaimable } from './actions.tsx';
 import { Bubble, UnsentMessage } from './bubble.tsx';
 import { DateButton } from './dates.tsx';
 import { isThread } from '../../store/threads.ts';
+import { activityRows, chatIntros, firstSteps, unreadRows } from '../../slots/chat.ts';
+import { authorHandlers } from '../../slots/message.ts';
+import { openPerson } from '../../slots/people.ts';
 
 const pause = 5 * 60_000;
-/** Minimum number of unread messages for offering a summary. This is more than fits on one screen. */
-const many = 12;
 
 /**
  * UnreadRange describes the messages that were unread when the chat was opened. Their divider stays until
@@ -79,18 +71,10 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
   const showActivity = (before: number) => {
     while (changedBefore(before)) {
       const { at = 0, seq = 0 } = changes[0]!;
-      const props = { items: [changes.shift()!], channel: hasPosts(d), encrypted: isEncrypted(d.conversation_id) };
-      while (changedBefore(before) && sameDay(at, changes[0]!.at!)) props.items.push(changes.shift()!);
+      const items = [changes.shift()!];
+      while (changedBefore(before) && sameDay(at, changes[0]!.at!)) items.push(changes.shift()!);
       showDay(at, seq);
-      out.push(
-        <Lazy
-          key={seq}
-          load={() => import('../../chats/groups/activity-lines.tsx')}
-          name="ActivityLines"
-          props={props}
-          quiet
-        />,
-      );
+      out.push(<Fragment key={seq}>{activityRows.first(d, items)}</Fragment>);
     }
   };
   for (let i = 0; i < rows.length;) {
@@ -103,19 +87,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
           {t.newMessages(fresh!.count)}
         </li>,
       );
-    if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id) && !isThread(d)) {
-      out.push(
-        <li class="summary-prompt" key="sum">
-          <button
-            class="button little"
-            aria-haspopup="dialog"
-            onClick={() => void openMissed(d.conversation_id!, fresh!.after)}
-          >
-            {t.whatMissed}
-          </button>
-        </li>,
-      );
-    }
+    if (i === line) out.push(<Fragment key="unread">{unreadRows.render(d, fresh!.after, fresh!.count)}</Fragment>);
     let end = i + 1;
     while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!) && !changedBefore(rows[end]!.seq))
       end++;
@@ -167,28 +139,12 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       </li>,
     );
   }
-  if (isEncrypted(d.conversation_id) && !rows.length && !unsent.length && !dialog.state?.last)
-    out.unshift(
-      <Lazy
-        key="intro"
-        load={loadChatScreens}
-        name="EncryptedIntro"
-        props={{ conversation: d.conversation_id! }}
-        quiet
-      />,
-    );
-  if (isGroupOrChannel(d) && !d.visitor && !rows.length && !unsent.length && !dialog.state?.last)
-    out.push(
-      <Lazy
-        key="empty"
-        load={() => import('../../chats/groups/invite-buttons.tsx')}
-        name="EmptyGroup"
-        props={{ dialog: d }}
-        quiet
-      />,
-    );
-  if (!out.length && isBot(d.peer) && !dialog.state?.last)
-    return <Lazy load={loadBotStart} name="BotIntro" props={{ id: d.peer! }} quiet />;
+  if (!rows.length && !unsent.length && !dialog.state?.last) {
+    const intro = chatIntros.first(d);
+    const steps = firstSteps.first(d);
+    if (intro) out.unshift(<Fragment key="intro">{intro}</Fragment>);
+    if (steps) out.push(<Fragment key="steps">{steps}</Fragment>);
+  }
   if (!out.length && isThread(d))
     return log(d.conversation_id!).value.before ? null : <li class="day">{t.noReplies}</li>;
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
@@ -211,16 +167,12 @@ function useKeys() {
 }
 
 function AuthorAvatar({ dialog: d, message }: { dialog: Dialog; message: Message }) {
-  const { by: id = '', body } = message;
+  const { by: id = '' } = message;
   const avatar = <PersonAvatar id={id} importedName={importedName(message)} size={34} />;
-  if (isClaimable(d, message))
+  const openAuthor = authorHandlers.first(d, message);
+  if (openAuthor)
     return (
-      <button
-        class="author-avatar"
-        tabIndex={-1}
-        aria-label={authorOf(d, message)}
-        onClick={() => void openImportedAuthor(d.conversation_id!, body.imported!)}
-      >
+      <button class="author-avatar" tabIndex={-1} aria-label={authorOf(d, message)} onClick={openAuthor}>
         {avatar}
       </button>
     );

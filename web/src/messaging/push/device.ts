@@ -16,6 +16,7 @@ import { language } from '../../i18n/index.ts';
 import { setPushEnabled, pushEnabled } from './entry.ts';
 import type { CallAction, PushPayload } from './types.ts';
 import { nativeApp } from '../../api/platform.ts';
+import { callAnswers } from '../../slots/people.ts';
 import { hasNotifications, hasWebPush, webPush } from './web-push.ts';
 
 /** purpose is the consent purpose for push notifications. */
@@ -140,9 +141,7 @@ effect(() => {
 });
 
 async function runCallAction({ answer, push: { conversation_id, call_id = 0, video = false } }: CallAction) {
-  const { answerCall, declineCall } = await import('../calls/actions.ts');
-  if (answer) answerCall(conversation_id, call_id, video);
-  else declineCall(conversation_id, call_id);
+  await callAnswers.first(answer, conversation_id, call_id, video);
 }
 
 let spoken = language.peek();

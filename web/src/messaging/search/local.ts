@@ -4,7 +4,6 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Content, FoundMessage, FoundWord } from '@kith/sdk/types';
 import type { SearchHit } from '@kith/sdk/encryption/engine/api';
-import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { deviceState, engine } from '../../store/encryption.ts';
 import { itemsOf, textOf } from '../../store/message-content.ts';
 import { debounceMs } from '../../i18n/search.ts';
@@ -19,6 +18,7 @@ import { removes } from './hits.ts';
 import { boundsOf } from './periods.ts';
 import { isSearchable } from './results.ts';
 import { filters, searchText, type Filters } from '../../store/search.ts';
+import { hasEncryptedChats } from '../../store/encrypted-history.ts';
 
 /** The number of matches to check against the type and date filters, and the number to show. */
 const [maxMatches, maxHits] = [5000, 100];

@@ -6,7 +6,6 @@ import { throttled } from '../../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '@kith/sdk/types';
 import { hasEngineStore, isEncrypted } from '../../store/encrypted.ts';
 import { deviceState } from '../../store/encryption.ts';
-import { hasEncryptedChats } from '../../e2ee/encryption/feature.tsx';
 import { dialog, replacePeople } from '../../store/state.ts';
 import { searchDirectory } from '../../store/directory.ts';
 import { onEvent, type SyncEvent } from '../../store/sync.ts';
@@ -14,6 +13,7 @@ import { serverNow } from '../../store/time.ts';
 import { debounceMs } from '../../i18n/search.ts';
 import { alters, removes } from './hits.ts';
 import { filtered, filters, searchText, sharedText } from '../../store/search.ts';
+import { hasEncryptedChats } from '../../store/encrypted-history.ts';
 import { boundsOf } from './periods.ts';
 
 export interface Results extends Omit<SearchMessagesResponse, 'found'> {

@@ -7,7 +7,6 @@ import { request } from '../cases/api.ts';
 import { FormError } from '../cases/forms.tsx';
 import { Help } from './help.tsx';
 import { label } from '../cases/labels.ts';
-import { openOwnCase } from '../../slots/reports.ts';
 import { t } from '../../i18n/index.ts';
 import { usePagedQuery } from '../../store/queries.ts';
 import { Icon } from '../../ui/icons.tsx';
@@ -16,6 +15,7 @@ import { openSheet } from '../../ui/sheet.tsx';
 import { ReasonSheet, SanctionCard } from '../sanctions/card.tsx';
 import { strings } from '../sanctions/strings.ts';
 import { usePolling } from '../../store/query.ts';
+import { openOwnCase } from '../cases/slots.ts';
 
 const events = ['SanctionImposed', 'SanctionLifted', 'AccountLimitChanged', 'CaseUpdated'];
 

@@ -11,10 +11,10 @@ import { request } from '../cases/api.ts';
 import { helpRows } from './extensions.ts';
 import { HelpRow } from '../cases/forms.tsx';
 import { joinLabels, kindIcon, label, ownStatus } from '../cases/labels.ts';
-import { openOwnCase } from '../../slots/reports.ts';
 import { ownCases } from '../cases/state.ts';
 import { strings } from '../cases/strings.ts';
 import { usePolling } from '../../store/query.ts';
+import { openOwnCase } from '../cases/slots.ts';
 
 export const Help = () => (closeCode.value ? <PollingHelp /> : <HelpPage cases={ownCases.value} />);
 

@@ -40,7 +40,7 @@ function OwnCaseSheet({ initialId }: { initialId?: number }) {
   useLayoutEffect(() => log.current!.scrollTo(0, log.current!.scrollHeight), [count]);
   const canReply = loaded ? kind !== 'REPORT' && loaded.case.state !== 'CLOSED' : !initialId;
   return (
-    <Sheet title={label(strings.kinds, kind) || t.settingsPages.help}>
+    <Sheet title={label(strings.kinds, kind) || strings.helpTitle}>
       {loaded && <Status case={loaded.case} />}
       <div class="scroll own-case" role="log" aria-label={t.messages} tabIndex={0} ref={log}>
         {!id.value && (

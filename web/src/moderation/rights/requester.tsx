@@ -4,7 +4,6 @@ import { useEffect, useRef } from 'preact/hooks';
 import { request } from '../cases/api.ts';
 import { AttachmentField, useAttachments, type Attachment } from '../cases/attachments.tsx';
 import { HelpRow, TextArea, useCaseAction } from '../cases/forms.tsx';
-import { openOwnCase } from '../../slots/reports.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
 import { saveExport } from '../../identity/legal/save-export.ts';
@@ -13,6 +12,7 @@ import { Radio, Rows } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { DownloadButton, type Right, rightOptions } from './controls.tsx';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
+import { openOwnCase } from '../cases/slots.ts';
 import { strings } from './strings.ts';
 
 /** DataRights appears in the privacy settings. */

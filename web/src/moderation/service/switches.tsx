@@ -3,7 +3,8 @@
 import { consentSetting } from '../../store/consent-setting.ts';
 import { strings as legal } from '../../identity/legal/strings.ts';
 import { userResource } from '../../store/resource.ts';
-import { RowLabel, Switch } from '../../ui/rows.tsx';
+import { RowLabel, Rows, Switch } from '../../ui/rows.tsx';
+import { t } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
 
 const surveys = userResource<boolean | undefined>({
@@ -22,11 +23,14 @@ export function ServiceSwitches() {
   const { name, description } = legal.purposes.marketing!;
   return (
     <>
-      <Switch name={strings.surveys} hint={strings.surveysHint} on={surveys.value} set={setSurveys} />
-      {marketing.on !== undefined && <Switch name={name} hint={description} {...marketing} />}
-      <li>
-        <RowLabel name={strings.securityNotices} hint={strings.securityHint} />
-      </li>
+      <h2>{t.serviceChat}</h2>
+      <Rows>
+        <Switch name={strings.surveys} hint={strings.surveysHint} on={surveys.value} set={setSurveys} />
+        {marketing.on !== undefined && <Switch name={name} hint={description} {...marketing} />}
+        <li>
+          <RowLabel name={strings.securityNotices} hint={strings.securityHint} />
+        </li>
+      </Rows>
     </>
   );
 }

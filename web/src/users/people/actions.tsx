@@ -3,11 +3,7 @@
 import { signal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import { directWith } from '../../store/directs.ts';
-import { canStartSecretChat, loadSecretActions } from '../../e2ee/encryption/feature.tsx';
-import { trust } from '../../store/encryption.ts';
-import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { RowLabel, Switch } from '../../ui/rows.tsx';
 import { confirm, openSheet } from '../../ui/sheet.tsx';
 import { isAssistant, isBot } from '../../store/dialog.ts';
@@ -22,41 +18,18 @@ import { Friendship } from './friendship.tsx';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
 import { pageOf } from '../../store/follows.ts';
+import { automatedProfileRows, profileRows } from '../../slots/people.ts';
 
 const openNaming = async (id: string) => openSheet((await import('./contact-name.tsx')).contactNameSheet(id));
 
 export function PersonActions({ id }: { id: string }) {
   const { contact_name, blocked } = person(id);
-  if (isAssistant(id))
-    return (
-      <Lazy load={() => import('../../automation/assistant/group.tsx')} name="AssistantDetails" props={{ id }} quiet />
-    );
+  if (isAssistant(id)) return automatedProfileRows.first(id);
   return (
     <>
-      {canStartSecretChat(id) && (
-        <li>
-          <button class="wide" onClick={async () => (await loadSecretActions()).startSecretChat(id)}>
-            <Icon name="lock" />
-            {t.startSecretChat}
-          </button>
-        </li>
-      )}
-      {(trust.value.has(id) || isEncrypted(directWith(id)?.conversation_id)) && (
-        <Lazy
-          load={() => import('../../e2ee/encryption/details.tsx')}
-          name="SafetyNumberRow"
-          props={{ user: id }}
-          quiet
-        />
-      )}
+      {profileRows.render(id)}
       {isBot(id) ? (
-        <Lazy
-          key={id}
-          load={() => import('../../automation/bots/profile.tsx')}
-          name="BotProfileRows"
-          props={{ id }}
-          quiet
-        />
+        automatedProfileRows.first(id)
       ) : (
         <>
           {!blocked && <Friendship id={id} />}

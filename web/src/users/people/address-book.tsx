@@ -5,10 +5,10 @@ import { connected, type KithError } from '../../api/socket.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, confirm, Sheet } from '../../ui/sheet.tsx';
-import { Slot } from '../../ui/slot.tsx';
 import { toPerson } from '../../route.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { consents } from '../../store/consents.ts';
+import { contactsExtras } from '../../slots/native.ts';
 import { contacts } from './contacts.ts';
 import { importBook } from './import-book.ts';
 import { bookOf, maxCards, cleanName, type Book, type Card } from './book.ts';
@@ -88,7 +88,7 @@ export function AddressBook() {
     <Sheet title={strings.addressBook}>
       <div class="scroll pad address-book">
         <p class="small soft">{strings.book.means}</p>
-        {!book && <Slot name="contacts" />}
+        {!book && contactsExtras.render()}
         <p class="choose">
           <label class="button">
             <Icon name="phone" small />

@@ -9,12 +9,10 @@ import { sharedGroup } from '../../store/acquaintances.ts';
 import { peoplePickerSheet } from '../../components/people-picker.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, openSheet } from '../../ui/sheet.tsx';
-import { nearbyEnabled } from '../../store/nearby.ts';
 import { ProfileHeader } from './person.tsx';
 import { me, nameOf, person } from '../../store/state.ts';
 import { blocked } from '../../store/blocked.ts';
-import { Lazy } from '../../ui/lazy.tsx';
-import { callsEnabled } from '../../messaging/calls/entry.ts';
+import { privacyPreviewNotes } from '../../slots/settings.ts';
 import { asksGender, isRuleOffered, rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 import { usesFriends } from './friends.ts';
@@ -103,7 +101,7 @@ export function ProfilePreview() {
       ) : (
         !connected.value && <p class="small soft">{strings.needsConnection}</p>
       )}
-      <Lazy load={() => import('../../moderation/rights/requester.tsx')} name="DataRights" quiet />
+      {privacyPreviewNotes.render()}
     </aside>
   );
 }
@@ -116,10 +114,9 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
         ? strings.asMinor
         : strings.notFor(who);
   const hidden = decisions
-    .filter((d) => d.act !== 'SEE_LIVE' && (d.act !== 'SEE_NEARBY' || nearbyEnabled.value))
+    .filter((d) => d.act !== 'SEE_LIVE')
     .filter((d) => isRuleOffered(d.act))
     .filter((d) => d.act !== 'SEE_GENDER' || asksGender())
-    .filter((d) => callsEnabled.value || (d.act !== 'CALL' && d.act !== 'CALL_DIRECTLY'))
     .filter((d) => !d.allowed && d.act! in strings.acts && d.act !== 'SEND_MESSAGE'); // The button already shows this rule.
   return (
     <>

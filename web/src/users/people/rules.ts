@@ -4,6 +4,7 @@ import type { PrivacyAction, Audience, PrivacySetting } from '@kith/sdk/types';
 import { userResource, type Action } from '../../store/resource.ts';
 import { offers } from '../../store/features.ts';
 import { hasOwnPage } from '../../store/follows.ts';
+import { privacyRuleUsers } from '../../slots/settings.ts';
 
 /** The audiences from widest to narrowest. Each includes all later ones. */
 export const audiences = ['EVERYBODY', 'ACQUAINTED', 'CONTACTS', 'FRIENDS', 'NOBODY'] as const;
@@ -53,8 +54,12 @@ export const ruleFor = (act: PrivacyAction) => rules.value.find((r) => r.act ===
 /** asksGender reports whether profiles have a gender. If not, the server omits its rule. */
 export const asksGender = () => Boolean(ruleFor('SEE_GENDER'));
 
-/** isRuleOffered is false if a rule is about followers or phone numbers, and the tenant has none. */
+/** The rules that only optional features use. */
+const featureRules: PrivacyAction[] = ['CALL', 'CALL_DIRECTLY', 'SEE_LIVE', 'SEE_NEARBY', 'SHOW_TO_ASSISTANT'];
+
+/** isRuleOffered is false if a rule is about a feature that is not available, such as calls or followers. */
 export function isRuleOffered(act?: PrivacyAction): boolean {
+  if (act && featureRules.includes(act)) return Boolean(privacyRuleUsers.first(act));
   if (act === 'FOLLOW') return offers('followers');
   if (act === 'SEE_FOLLOWS') return hasOwnPage();
   return act !== 'FIND_BY_NUMBER' || offers('phone_numbers');

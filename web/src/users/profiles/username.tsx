@@ -10,6 +10,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { updatePeople, me, person } from '../../store/state.ts';
 import { fetchProfiles } from '../../store/sync.ts';
 import { t } from '../../i18n/index.ts';
+import { reauthentications } from '../../slots/account.ts';
 import { debounceLatest, checkUsername, type Availability } from './availability.ts';
 
 /** Debounce delay for availability checks, in ms. */
@@ -27,7 +28,7 @@ const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: st
     again();
     if (error.code !== 'denied' || !canRefreshToken()) return;
     lastError.value = '';
-    (await import('../../identity/accounts/credentials.ts')).withReauthentication(() => {
+    await reauthentications.first(() => {
       closeSheet();
       void enqueue(method, { username });
     });

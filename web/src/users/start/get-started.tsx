@@ -6,14 +6,13 @@ import { t } from '../../i18n/index.ts';
 import { navigate, toSettings, toTribe } from '../../route.ts';
 import { staffRoles } from '../../store/staff-roles.ts';
 import { requests } from '../../store/state.ts';
-import { discoveryEnabled } from '../../community/tribes/discovery.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ShareLinkRow } from './share-link.tsx';
 import './start.css';
 import { strings } from './strings.ts';
-import { offers } from '../../store/features.ts';
+import { discoveryEnabled, offers } from '../../store/features.ts';
 
 /** The other message requests are in their folder. */
 const maxRequests = 3;

@@ -1,4 +1,5 @@
 export const en = {
+  settingsTitle: 'Premium',
   active: 'You have Premium',
   inactive: 'You don’t have Premium',
   notForSale: 'Premium can’t be purchased in this app.',

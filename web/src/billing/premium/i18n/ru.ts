@@ -1,6 +1,7 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  settingsTitle: 'Premium',
   active: 'У вас есть Premium',
   inactive: 'У вас нет Premium',
   notForSale: 'В этом приложении нельзя купить Premium.',

@@ -4,6 +4,7 @@ import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 
 export const en = {
+  tabTitle: 'Albums',
   albums: 'Albums',
   allAlbums: 'All albums',
   newAlbum: 'New album',

@@ -3,6 +3,7 @@ import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  tabTitle: 'Альбомы',
   albums: 'Альбомы',
   allAlbums: 'Все альбомы',
   newAlbum: 'Новый альбом',

@@ -3,6 +3,7 @@ import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
+  tabTitle: '相册',
   albums: '相册',
   allAlbums: '全部相册',
   newAlbum: '新建相册',

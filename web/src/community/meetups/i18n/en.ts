@@ -8,6 +8,8 @@ const nth = (n: number) =>
   `${n.toLocaleString('en')}${{ one: 'st', two: 'nd', few: 'rd' }[ordinals.select(n) as string] ?? 'th'}`;
 
 export const en = {
+  tabTitle: 'Events',
+  myEventsTitle: 'My events',
   // Time
   underWay: 'happening now',
   over: 'Ended',

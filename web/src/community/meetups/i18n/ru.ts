@@ -3,6 +3,8 @@ import { russian } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  tabTitle: 'Мероприятия',
+  myEventsTitle: 'Мои мероприятия',
   // Time
   underWay: 'уже идёт',
   over: 'Завершено',

@@ -3,6 +3,8 @@ import { chinese } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
+  tabTitle: '活动',
+  myEventsTitle: '我的活动',
   // Time
   underWay: '进行中',
   over: '已结束',

@@ -6,7 +6,6 @@ export const en = {
   // Tribe list
   found: 'Create a tribe',
   noTribes: 'You haven’t joined any tribes yet.',
-  streams: { feed: 'Feed', discover: 'Discover', recommended: 'For you' },
   streamsTitle: 'Browse',
   findTribes: 'Find tribes',
   findPeople: 'Find your community',
@@ -14,7 +13,7 @@ export const en = {
   whatATribeIs: 'A tribe is a community with its own posts, chats and rules.',
   orByLink: 'To join a hidden tribe, ask a member for an invite link.',
   yours: 'Your lists',
-  lists: { events: 'My events', activity: 'Activity', favourites: 'Favorites', seen: 'Recently viewed' },
+  lists: { activity: 'Activity', favourites: 'Favorites', seen: 'Recently viewed' },
   needsConnection: 'Posts will load when you reconnect.',
 
   // Tribe screen
@@ -27,8 +26,6 @@ export const en = {
   otherTribes: 'Your other tribes',
   posts: 'Posts',
   parts: {
-    events: 'Events',
-    albums: 'Albums',
     chats: 'Chats',
     members: 'Members',
     about: 'About',
@@ -158,7 +155,6 @@ export const en = {
   // Post editor
   writeToTribe: 'Write a post',
   writeOnPage: 'Post on your page',
-  newEvent: 'New event',
   newPost: 'New post',
   editPost: 'Edit post',
   postText: 'Post text',
@@ -198,7 +194,6 @@ export const en = {
   alsoOnTheWeb:
     'Anyone on the web, including search engines, can also see the post, but not its comments. Your name is shown unless you hide it in forwarded messages.',
   changesOnTheWeb: 'Anyone on the web, including search engines, can see your changes.',
-  newAlbum: 'New album',
   nobodyNow: 'Currently no one.',
   changeReaders: 'Edit audience',
   changeReadersDescription: 'Also applies to comments and anywhere the post was shared.',

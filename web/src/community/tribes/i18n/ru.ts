@@ -5,7 +5,6 @@ export const ru: Strings = {
   // Tribe list
   found: 'Создать племя',
   noTribes: 'У вас пока нет племён.',
-  streams: { feed: 'Лента', discover: 'Поиск', recommended: 'Для вас' },
   streamsTitle: 'Обзор',
   findTribes: 'Найти племена',
   findPeople: 'Найдите единомышленников',
@@ -13,7 +12,7 @@ export const ru: Strings = {
   whatATribeIs: 'Племя — это сообщество со своими записями, чатами и правилами.',
   orByLink: 'В скрытое племя можно вступить по ссылке-приглашению.',
   yours: 'Ваши разделы',
-  lists: { events: 'Мои мероприятия', activity: 'Активность', favourites: 'Избранное', seen: 'История просмотров' },
+  lists: { activity: 'Активность', favourites: 'Избранное', seen: 'История просмотров' },
   needsConnection: 'Записи загрузятся после подключения.',
 
   // Tribe screen
@@ -26,8 +25,6 @@ export const ru: Strings = {
   otherTribes: 'Другие ваши племена',
   posts: 'Записи',
   parts: {
-    events: 'Мероприятия',
-    albums: 'Альбомы',
     chats: 'Чаты',
     members: 'Участники',
     about: 'О племени',
@@ -150,7 +147,6 @@ export const ru: Strings = {
   // Post editor
   writeToTribe: 'Создать запись',
   writeOnPage: 'Создать запись',
-  newEvent: 'Новое мероприятие',
   newPost: 'Новая запись',
   editPost: 'Изменить запись',
   postText: 'Текст записи',
@@ -190,7 +186,6 @@ export const ru: Strings = {
   alsoOnTheWeb:
     'Запись без комментариев также видна всем в интернете, включая поисковики. Ваше имя будет указано, если вы не скрываете его при пересылке.',
   changesOnTheWeb: 'Ваши изменения будут видны всем в интернете, включая поисковики.',
-  newAlbum: 'Новый альбом',
   nobodyNow: 'Пока никого.',
   changeReaders: 'Изменить видимость',
   changeReadersDescription: 'Действует и на комментарии, и на ссылки на запись.',

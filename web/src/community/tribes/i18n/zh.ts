@@ -5,7 +5,6 @@ export const zh: Strings = {
   // Tribe list
   found: '创建部落',
   noTribes: '你还没有加入部落。',
-  streams: { feed: '动态', discover: '发现', recommended: '推荐' },
   streamsTitle: '浏览',
   findTribes: '查找部落',
   findPeople: '找到志同道合的人',
@@ -13,7 +12,7 @@ export const zh: Strings = {
   whatATribeIs: '部落是拥有自己的帖子、群聊和规则的社区。',
   orByLink: '隐藏部落需通过邀请链接加入。',
   yours: '我的',
-  lists: { events: '我的活动', activity: '互动', favourites: '收藏', seen: '最近浏览' },
+  lists: { activity: '互动', favourites: '收藏', seen: '最近浏览' },
   needsConnection: '联网后即可查看帖子。',
 
   // Tribe screen
@@ -26,8 +25,6 @@ export const zh: Strings = {
   otherTribes: '你的其他部落',
   posts: '帖子',
   parts: {
-    events: '活动',
-    albums: '相册',
     chats: '群聊',
     members: '成员',
     about: '简介',
@@ -148,7 +145,6 @@ export const zh: Strings = {
   // Post editor
   writeToTribe: '发布帖子',
   writeOnPage: '发布到主页',
-  newEvent: '新建活动',
   newPost: '新帖子',
   editPost: '编辑帖子',
   postText: '帖子正文',
@@ -187,7 +183,6 @@ export const zh: Strings = {
   atMost: chinese('目前最多 # 人。'),
   alsoOnTheWeb: '帖子（不含评论）还将全网公开，可被搜索引擎收录。除非已设置转发时隐藏名字，否则会显示你的名字。',
   changesOnTheWeb: '你的修改将全网公开，可被搜索引擎收录。',
-  newAlbum: '新建相册',
   nobodyNow: '目前无人可见。',
   changeReaders: '更改可见范围',
   changeReadersDescription: '同时适用于评论和已分享的链接。',

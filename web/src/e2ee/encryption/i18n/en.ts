@@ -6,6 +6,7 @@ const messageCount = plural('en', { one: '# message', other: '# messages' });
 const fileCount = plural('en', { one: '# file', other: '# files' });
 
 export const en = {
+  settingsTitle: 'Encryption',
   // Chats
   encryption: 'End-to-end encryption',
   encryptedFacts: [

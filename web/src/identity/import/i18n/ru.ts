@@ -1,6 +1,7 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  importData: 'Импорт данных',
   title: 'Импорт данных',
   checking: 'Проверяем файл…',
   preview: (date) => `Дата экспорта: ${date}. Выбранные данные заменят текущие.`,

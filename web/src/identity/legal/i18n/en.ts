@@ -48,7 +48,6 @@ export const en = {
   withdrawn: 'Withdrawn',
   withdrawnByGuardian: 'Withdrawn by your guardian',
   neverAgreed: 'You haven’t agreed to anything yet.',
-  importData: 'Import data',
   crossBorder: {
     title: 'Allow cross-border transfers?',
     intro: (region: string) =>

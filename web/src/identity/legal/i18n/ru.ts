@@ -48,7 +48,6 @@ export const ru: Strings = {
   withdrawn: 'Согласие отозвано',
   withdrawnByGuardian: 'Согласие отозвал ваш опекун',
   neverAgreed: 'Вы ещё ни на что не соглашались.',
-  importData: 'Импорт данных',
   crossBorder: {
     title: 'Разрешить трансграничную передачу?',
     intro: (region) =>

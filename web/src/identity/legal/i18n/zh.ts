@@ -47,7 +47,6 @@ export const zh: Strings = {
   withdrawn: '已撤回',
   withdrawnByGuardian: '已由你的监护人撤回',
   neverAgreed: '暂无授权记录。',
-  importData: '导入数据',
   crossBorder: {
     title: '允许跨境传输？',
     intro: (region) => `你的数据存储于：${region}。部分功能会将数据发送给该地区以外的以下服务。`,

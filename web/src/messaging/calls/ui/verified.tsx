@@ -1,11 +1,11 @@
+import { safetyNumberSheets } from '../../../slots/people.ts';
 import { nameOf, person } from '../../../store/state.ts';
 import { Icon } from '../../../ui/icons.tsx';
 import { RowLabel } from '../../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../../ui/sheet.tsx';
 import { strings } from '../strings.ts';
 
-export const showSafetyNumber = async (user: string) =>
-  (await import('../../../e2ee/encryption/safety.tsx')).openSafetyNumber(user);
+export const showSafetyNumber = (user: string) => safetyNumberSheets.first(user);
 
 /** Verified marks a call whose peers are all verified, and leads to their safety numbers. */
 export function Verified({ users }: { users: string[] }) {

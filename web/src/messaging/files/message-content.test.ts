@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { find, evict, cacheFile, maxBytes } from '../messaging/files/cache.ts';
-import { layout, takesCaption, withCaption } from './message-content.ts';
-import { splitIntoAlbums } from '../messaging/files/inspect.ts';
-import { resampled } from '../messaging/files/waveform.ts';
+import { find, evict, cacheFile, maxBytes } from './cache.ts';
+import { layout, takesCaption, withCaption } from '../../store/message-content.ts';
+import { splitIntoAlbums } from './inspect.ts';
+import { resampled } from './waveform.ts';
 
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
 

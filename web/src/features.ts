@@ -1,0 +1,43 @@
+// The client's features. Each module adds its feature to slots, so the order here is the order of tabs, menu items and
+// rows on screen. To remove a feature, delete its line and its folder.
+
+import './identity/accounts/feature.tsx';
+import './identity/legal/feature.tsx';
+import './identity/diagnostics/feature.tsx';
+import './identity/import/feature.tsx';
+import './messaging/messages/feature.tsx';
+import './e2ee/encryption/feature.tsx';
+import './messaging/calls/feature.tsx';
+import './messaging/files/feature.tsx';
+import './messaging/stickers/feature.tsx';
+import './messaging/gifs/feature.tsx';
+import './messaging/threads/feature.tsx';
+import './chats/folders/feature.tsx';
+import './chats/groups/feature.tsx';
+import './chats/public/feature.tsx';
+import './chats/rooms/feature.tsx';
+import './community/tribes/feature.tsx';
+import './community/meetups/feature.tsx';
+import './community/albums/feature.tsx';
+import './community/feed/feature.tsx';
+import './users/people/feature.tsx';
+import './users/start/feature.tsx';
+import './automation/assistant/feature.tsx';
+import './automation/bots/feature.tsx';
+import './automation/inline/feature.tsx';
+import './messaging/catchup/feature.tsx';
+import './automation/translate/feature.tsx';
+import './messaging/imports/feature.tsx';
+import './location/nearby/feature.tsx';
+import './location/live/feature.tsx';
+import './billing/premium/feature.tsx';
+import './billing/payments/feature.tsx';
+import './billing/sponsored/feature.tsx';
+import './billing/ads/feature.tsx';
+import './moderation/cases/feature.tsx';
+import './moderation/service/feature.tsx';
+import './moderation/sanctions/feature.tsx';
+import './moderation/rights/feature.tsx';
+import './moderation/help/feature.tsx';
+import './moderation/staff/feature.tsx';
+import './platform/portal/feature.tsx';
