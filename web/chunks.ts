@@ -73,6 +73,7 @@ function importsLarge(id: string, context: Rolldown.ChunkingContext, visited = n
 /** groups is the value of Rolldown's codeSplitting.groups. */
 export const groups: Rolldown.CodeSplittingGroup[] = [
   { name: 'first', tags: ['$initial'] },
+  { name: 'uploads', test: /\/sdk\/typescript\/src\/(uploads|encryption\/attachments)\.ts$/ },
   ...Object.entries(chunks).map(([chunk, directories]) => ({
     debugName: chunk,
     test: new RegExp(`/web/src/(${directories.join('|')})(/|$)`),
