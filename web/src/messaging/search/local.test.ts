@@ -10,7 +10,7 @@ const stored = [...Array.from({ length: 150 }, (_, i) => hit(hidden, i + 1)), hi
 const search = async (query: { conversation_id?: number; limit: number }) =>
   stored.filter((h) => h.conversation_id === (query.conversation_id ?? h.conversation_id)).slice(0, query.limit);
 
-vi.doMock('../../e2ee/encryption/feature.tsx', () => ({}));
+vi.doMock('../../store/encrypted-history.ts', () => ({}));
 vi.doMock('../../store/encryption.ts', () => ({ engine: { search } }));
 vi.doMock('../../store/state.ts', () => ({ dialogs: signal(new Map([[hidden, { settings: { hidden: true } }]])) }));
 vi.doMock('../../store/encrypted.ts', () => ({}));

@@ -14,7 +14,7 @@ vi.doMock('../../api/socket.ts', () => ({ connected: signal(true), call }));
 vi.doMock('../../store/sync.ts', () => ({ onEvent: () => () => {} }));
 vi.doMock('../../route.ts', () => ({}));
 const hasEncryptedChats = signal(false);
-vi.doMock('../../e2ee/encryption/feature.tsx', () => ({ hasEncryptedChats }));
+vi.doMock('../../store/encrypted-history.ts', () => ({ hasEncryptedChats }));
 const [plainChat, secretChat] = [1, -1];
 const { endSearch, filters, searchText, setSearchText } = await import('../../store/search.ts');
 const { busy, loadMore, recheck, results, searchServer } = await import('./results.ts');
