@@ -1,6 +1,9 @@
 // Rules for imports. They cover import(), type imports and the imports of tests. See "Layers" in web/README.md.
 
 import { expect, test } from 'vitest';
+import en from './i18n/bundles/en.ts';
+import ru from './i18n/bundles/ru.ts';
+import zh from './i18n/bundles/zh.ts';
 
 /** The folders of screens, by area. A folder may import only the folders that are listed after it. */
 const areas = {
@@ -74,10 +77,12 @@ const relativeImport = /(?:^(?:import|export) (type )?(?:[\w\s{},*]+ from )?|(im
 
 const imports = Object.entries(sources)
   .flatMap(([from, source]) =>
-    [...source.matchAll(relativeImport)].map(([, type, call, path]) => ({
+    [...source.matchAll(relativeImport)].map(({ 1: type, 2: call, 3: path, index }) => ({
       from,
       to: new URL(path!, `file:///web${from}`).pathname.replace(/^\/web\/src\//, '/src/'),
       isStatic: !type && !call,
+      isLazy: Boolean(call),
+      before: source.slice(Math.max(0, index - 60), index),
     })),
   )
   .filter(({ to }) => to.startsWith('/src/'));
@@ -129,4 +134,27 @@ test('the list imports the feature module of every folder, and no other module d
     .map((file) => `${featureList} imports ${file}`);
   const actual = imports.filter(({ from, to }) => from === featureList || isFeatureModule(to)).map(describe);
   expect(actual.sort()).toEqual(expected.sort());
+});
+
+/** initialModules returns the modules that a file loads through static imports. */
+function initialModules(file: string, found = new Set<string>()): Set<string> {
+  found.add(file);
+  for (const { from, to, isStatic } of imports)
+    if (from === file && isStatic && !found.has(to)) initialModules(to, found);
+  return found;
+}
+
+test('an optional feature loads its strings with its code', () => {
+  const initial = initialModules(featureList);
+  expect([...initial].filter((file) => optionalFolderOf(file) && file.endsWith('strings.ts'))).toEqual([]);
+  const entries = imports.filter(({ from, to, isLazy }) => isLazy && initial.has(from) && optionalFolderOf(to));
+  const waitsForStrings = /(withStrings\(|loadAllStrings\(\)\s*\.then\(\(\) =>)\s*$/;
+  expect(entries.filter(({ before }) => !waitsForStrings.test(before)).map(describe)).toEqual([]);
+});
+
+test('the first file of each language has the strings of exactly the required folders', () => {
+  for (const [language, bundle] of Object.entries({ en, ru, zh })) {
+    const files = Object.keys(sources).filter((file) => file.endsWith(`/i18n/${language}.ts`));
+    expect(Object.keys(bundle).sort()).toEqual(files.filter((file) => !optionalFolderOf(file)).sort());
+  }
 });

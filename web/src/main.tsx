@@ -10,7 +10,7 @@ import { adoptSession, consumeSignInLink, inPortal, replacesSession, session } f
 import { App } from './app/app.tsx';
 import { preferredLanguage, setLanguage } from './i18n/index.ts';
 import { startSession } from './identity/accounts/start-session.ts';
-import { readRoute, route } from './route.ts';
+import { readRoute, route, type Route } from './route.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { firstRenders, sessionStarts, standalonePages } from './slots/shell.ts';
 import { guardFirstClick } from './ui/clickjacking.ts';
@@ -21,6 +21,8 @@ import { listenForLongPress } from './ui/long-press.ts';
 import { closeMenu } from './ui/menu.tsx';
 import { closeSheetOnBack } from './ui/sheet.tsx';
 import { unlockAudio } from './ui/tones.ts';
+import { me } from './store/state.ts';
+import { loadAllStrings } from './i18n/strings.ts';
 
 /**
  * followLink signs in with the token in the URL and reports whether it succeeded. Anyone can send a
@@ -41,6 +43,11 @@ function startServiceWorker(): void {
   if (import.meta.env.PROD && 'serviceWorker' in navigator) import('./offline.ts').catch(() => {}); // If offline, the next page load retries.
 }
 
+/** prefetchStrings loads the remaining strings once the user leaves the chat list, so that features need not wait. */
+function prefetchStrings({ at }: Route): void {
+  if (me.peek() && at !== 'chats') loadAllStrings().catch(() => {}); // The first feature that needs them retries.
+}
+
 async function begin() {
   await setLanguage(preferredLanguage());
   const page = standalonePages.first();
@@ -50,6 +57,7 @@ async function begin() {
   if (session()) await startSession();
   render(<App />, document.getElementById('kith')!);
   firstRenders.all();
+  route.subscribe(prefetchStrings);
   guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));
 }
 

@@ -1,5 +1,5 @@
-// Localized strings and formatters. The app loads all strings of one language before it renders. Read `t`
-// during rendering, because a language change replaces its values and rerenders the app.
+// Localized strings and formatters. Read `t` during rendering,
+// because a language change replaces its values and rerenders the app.
 
 import { signal } from '@preact/signals';
 import { serverNow } from '../store/time.ts';
@@ -15,6 +15,18 @@ export const t = stringsOf<Text>('');
 
 /** language is the current UI language. */
 export const language = signal<Language>('en');
+
+/**
+ * defineLabels returns an optional feature's tab names, menu items and other texts that are shown before its strings
+ * have loaded. Like `t`, the object changes with the language.
+ */
+export function defineLabels<Labels extends object>(
+  texts: { en: Labels } & Record<'ru' | 'zh', NoInfer<Labels>>,
+): Labels {
+  const labels = {} as Labels;
+  language.subscribe((current) => Object.assign(labels, texts[current]));
+  return labels;
+}
 
 const place = 'kith-language';
 

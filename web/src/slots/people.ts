@@ -2,9 +2,9 @@
 
 import { Slot } from '../slot.ts';
 
-/** Opens a user's profile sheet. */
 export const personSheets = new Slot<[user: string], Promise<void>>();
 
+/** openPerson opens a user's profile sheet. */
 export const openPerson = (user: string): Promise<void> | undefined => personSheets.first(user);
 
 /** Blocks a user after confirmation. */

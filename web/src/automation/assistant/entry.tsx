@@ -5,12 +5,13 @@ import { draftIn } from '../../store/drafts.ts';
 import { isAssistant, type Dialog } from '../../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import { lazyModule } from '../../ui/lazy.tsx';
+import { withStrings } from '../../i18n/strings.ts';
 
 /**
  * answersModule returns the answer renderer, or undefined while it loads. Using Lazy would briefly blank
  * the message.
  */
-export const answersModule = lazyModule(() => import('./answers.tsx'));
+export const answersModule = lazyModule(() => withStrings(import('./answers.tsx')));
 
 /** mentionedAssistant returns the ID of the first assistant mentioned in `entities`, if any. */
 export const mentionedAssistant = (entities?: readonly TextEntity[]) =>

@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { NavTab } from '../../components/nav-tab.tsx';
 import { t } from '../../i18n/index.ts';
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { toAsk } from '../../route.ts';
 import { assistantQuestions } from '../../slots/catch-up.ts';
 import { chatListButtons } from '../../slots/chat-list.ts';
@@ -20,16 +20,14 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { Answers, answersModule } from './entry.tsx';
-import type { Strings } from './i18n/en.ts';
+import { labels } from './labels.ts';
 
-const strings = stringsOf<Strings>('automation/assistant');
-
-const loadGroup = () => import('./group.tsx');
+const loadGroup = () => withStrings(import('./group.tsx'));
 
 /** AskLink replaces the Ask tab. Without an assistant, that section has only highlights and reminders. */
 function AskLink(): VNode {
   const hasAssistant = assistants().length > 0;
-  const name = hasAssistant ? t.ask : t.highlights;
+  const name = hasAssistant ? t.ask : labels.highlights;
   return (
     <a class="icon" href={toAsk()} aria-label={name} title={name}>
       <Icon name={hasAssistant ? 'ask' : 'clock'} />
@@ -47,7 +45,7 @@ chatListButtons.add(() => !hasAskTab.value && <AskLink />);
 screens.add(
   (at) =>
     at.at === 'ask' && {
-      view: <Lazy load={() => import('./section.tsx')} name="AskSection" />,
+      view: <Lazy load={() => withStrings(import('./section.tsx'))} name="AskSection" />,
       tab: hasAskTab.value ? 'ask' : 'chats',
       layout: 'wide assistant-section',
     },
@@ -56,11 +54,16 @@ screens.add(
 chatScreens.add(
   ({ peer }, seq) =>
     isAssistant(peer) && (
-      <Lazy key={peer} load={() => import('./chat.tsx')} name="AssistantChat" props={{ id: peer!, seq, up: '#/' }} />
+      <Lazy
+        key={peer}
+        load={() => withStrings(import('./chat.tsx'))}
+        name="AssistantChat"
+        props={{ id: peer!, seq, up: '#/' }}
+      />
     ),
 );
 
-assistantQuestions.add(async (grant, question) => (await import('./ask.ts')).askAbout(grant, question));
+assistantQuestions.add(async (grant, question) => (await withStrings(import('./ask.ts'))).askAbout(grant, question));
 
 generatedContents.add((conversation, message) => {
   const Generated = answersModule()?.GeneratedMessage;
@@ -83,7 +86,7 @@ addMemberRows.add((conversation, members) => {
           <i class="avatar add">
             <Icon name="ask" />
           </i>
-          {t.addAssistant}
+          {labels.addAssistant}
         </button>
       </li>
     )
@@ -92,9 +95,9 @@ addMemberRows.add((conversation, members) => {
 
 settingsPages.tools.add(() => ({
   name: 'assistants',
-  title: strings.settingsTitle,
+  title: labels.settingsTitle,
   icon: 'ask',
-  view: <Lazy load={() => import('./settings.tsx')} name="AssistantSettings" />,
+  view: <Lazy load={() => withStrings(import('./settings.tsx'))} name="AssistantSettings" />,
   isHidden: !assistants().length && !catalog.value?.agreed,
 }));
 

@@ -13,6 +13,7 @@ import { askConsent, Policy, modelLocation } from './consent.tsx';
 import { grantSheet, rangeLabel, revoke, expiryLabel, useGrants } from './grants.tsx';
 import { assistant, catalog } from '../../store/assistants.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /** addAssistantSheet returns a sheet for adding one of the given assistants to a group. */
 export const addAssistantSheet = (conversation: number, among: readonly AssistantItem[]) => () => {
@@ -24,7 +25,7 @@ export const addAssistantSheet = (conversation: number, among: readonly Assistan
     ); // The outbox reports the error.
   };
   return (
-    <Sheet title={t.addAssistant}>
+    <Sheet title={labels.addAssistant}>
       <p class="pad soft">{strings.inGroups}</p>
       <ul class="rows people scroll">
         {among.map((a) => (

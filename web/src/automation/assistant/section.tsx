@@ -12,6 +12,7 @@ import { formatNumber, t } from '../../i18n/index.ts';
 import { assistants } from '../../store/assistants.ts';
 import { askOverviews } from '../../slots/catch-up.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 const overview = 'overview';
 
@@ -37,7 +38,7 @@ export function AskSection() {
                     <b class="name truncate">{strings.overview}</b>
                   </span>
                   <span>
-                    <span class="subtitle truncate">{t.highlights}</span>
+                    <span class="subtitle truncate">{labels.highlights}</span>
                   </span>
                 </span>
               </a>
@@ -63,7 +64,7 @@ export function AskSection() {
             <a class="icon up" href={listed ? toAsk() : '#/'} aria-label={t.back}>
               <Icon name="back" />
             </a>
-            <h1 class="headline">{listed ? strings.overview : t.highlights}</h1>
+            <h1 class="headline">{listed ? strings.overview : labels.highlights}</h1>
           </header>
           <div class="scroll">{askOverviews.first()}</div>
         </section>

@@ -1,6 +1,6 @@
 // Bots: their buttons, commands, invoices and profiles, and the user's own bots.
 
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { composerButtons, composerReplacements, firstSteps, lastRows } from '../../slots/chat.ts';
 import { adminConfirmations } from '../../slots/details.ts';
 import { commandHandlers, messageButtons, messageContents } from '../../slots/message.ts';
@@ -8,13 +8,11 @@ import { automatedProfileRows, botLinkScreens } from '../../slots/people.ts';
 import { settingsPages } from '../../slots/settings.ts';
 import { isBot } from '../../store/dialog.ts';
 import { Lazy, lazyModule } from '../../ui/lazy.tsx';
-import type { Strings } from './i18n/en.ts';
+import { labels } from './labels.ts';
 
-const strings = stringsOf<Strings>('automation/bots');
-
-const loadStart = () => import('./start.tsx');
-const loadProfile = () => import('./profile.tsx');
-const ownModule = lazyModule(() => import('./own.ts'));
+const loadStart = () => withStrings(import('./start.tsx'));
+const loadProfile = () => withStrings(import('./profile.tsx'));
+const ownModule = lazyModule(() => withStrings(import('./own.ts')));
 
 firstSteps.add(({ peer }) => isBot(peer) && <Lazy load={loadStart} name="BotIntro" props={{ id: peer! }} quiet />);
 
@@ -27,19 +25,22 @@ botLinkScreens.add((id, parameter) => <Lazy load={loadStart} name="BotDeepLink" 
 
 lastRows.add(
   (dialog, rows) =>
-    isBot(dialog.peer) && <Lazy load={() => import('./draft.tsx')} name="BotDraft" props={{ dialog, rows }} quiet />,
+    isBot(dialog.peer) && (
+      <Lazy load={() => withStrings(import('./draft.tsx'))} name="BotDraft" props={{ dialog, rows }} quiet />
+    ),
 );
 
 composerButtons.add(
   (dialog, field) =>
     dialog.info?.bots && (
-      <Lazy load={() => import('./composer.tsx')} name="BotControls" props={{ dialog, field }} quiet />
+      <Lazy load={() => withStrings(import('./composer.tsx'))} name="BotControls" props={{ dialog, field }} quiet />
     ),
 );
 
 commandHandlers.add(
   (dialog, author) =>
-    dialog.info?.bots && (async (command) => (await import('./send.ts')).sendCommand(dialog, command, author)),
+    dialog.info?.bots &&
+    (async (command) => (await withStrings(import('./send.ts'))).sendCommand(dialog, command, author)),
 );
 
 messageContents.add((dialog, message) => {
@@ -47,7 +48,12 @@ messageContents.add((dialog, message) => {
   return (
     (invoice || payment_receipt) && (
       <div class="embed">
-        <Lazy load={() => import('./payment-message.tsx')} name="PaymentMessage" props={{ dialog, message }} quiet />
+        <Lazy
+          load={() => withStrings(import('./payment-message.tsx'))}
+          name="PaymentMessage"
+          props={{ dialog, message }}
+          quiet
+        />
       </div>
     )
   );
@@ -56,7 +62,12 @@ messageContents.add((dialog, message) => {
 messageButtons.add(
   (dialog, message) =>
     message.body.markup?.kind === 'INLINE_KEYBOARD' && (
-      <Lazy load={() => import('./keyboard.tsx')} name="InlineKeyboard" props={{ dialog, message }} quiet />
+      <Lazy
+        load={() => withStrings(import('./keyboard.tsx'))}
+        name="InlineKeyboard"
+        props={{ dialog, message }}
+        quiet
+      />
     ),
 );
 
@@ -70,9 +81,9 @@ settingsPages.tools.add(() => {
   const own = ownModule()?.ownBots.value;
   return {
     name: 'bots',
-    title: strings.settingsTitle,
+    title: labels.settingsTitle,
     icon: 'bot',
-    view: <Lazy load={() => import('./settings.tsx')} name="MyBots" />,
+    view: <Lazy load={() => withStrings(import('./settings.tsx'))} name="MyBots" />,
     isHidden: !own?.enabled && !own?.bots,
   };
 });

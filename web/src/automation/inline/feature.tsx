@@ -1,5 +1,6 @@
 // Inline bots, which answer a query that starts with their @username.
 
+import { withStrings } from '../../i18n/strings.ts';
 import { composerPanels } from '../../slots/chat.ts';
 import { privacySections } from '../../slots/settings.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
@@ -12,9 +13,9 @@ composerPanels.add((dialog, text) => {
     text[0] === '@' &&
     !isEncrypted(conversation) &&
     !isThread(dialog) && (
-      <Lazy load={() => import('./panel.tsx')} name="InlinePanel" props={{ conversation, text }} quiet />
+      <Lazy load={() => withStrings(import('./panel.tsx'))} name="InlinePanel" props={{ conversation, text }} quiet />
     )
   );
 });
 
-privacySections.add(() => <Lazy load={() => import('./settings.tsx')} name="AllowedInlineBots" quiet />);
+privacySections.add(() => <Lazy load={() => withStrings(import('./settings.tsx'))} name="AllowedInlineBots" quiet />);

@@ -17,6 +17,7 @@ import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';
 import { serverUrl } from '../../api/platform.ts';
 import { paywalls } from '../../slots/limits.ts';
+import { labels } from './labels.ts';
 
 /** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
 export const errorMessage = (error: unknown) => (error as KithError).message || strings.noConnection;
@@ -151,7 +152,7 @@ function ConsentSheet({
             disabled={!given && reviewers === undefined}
             onClick={() => void agree()}
           >
-            {given ? t.translate : strings.yes}
+            {given ? labels.translate : strings.yes}
           </button>
         </footer>
       </div>

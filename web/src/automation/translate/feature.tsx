@@ -1,7 +1,7 @@
 // Translation and transcription.
 
 import type { VNode } from 'preact';
-import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { chatMenuItems } from '../../slots/chat-list.ts';
 import { chatNotices } from '../../slots/chat.ts';
 import { messageMenuItems, messageNotes } from '../../slots/message.ts';
@@ -12,9 +12,10 @@ import type { Dialog } from '../../store/dialog.ts';
 import { captionOf } from '../../store/message-content.ts';
 import { me } from '../../store/state.ts';
 import { Lazy, lazyModule } from '../../ui/lazy.tsx';
+import { labels } from './labels.ts';
 import { isRequested, isTranscribable, isTranslatable, loadTranslationView, requestKey } from './state.ts';
 
-const postsModule = lazyModule(() => import('./posts.tsx'));
+const postsModule = lazyModule(() => withStrings(import('./posts.tsx')));
 
 const toggle = async (key: string, choose?: boolean): Promise<unknown> =>
   (await loadTranslationView()).toggle(key, choose);
@@ -33,7 +34,7 @@ chatMenuItems.display.add(
   (dialog) =>
     isTranslatable(dialog) && {
       icon: 'globe',
-      name: isRequested(dialog) ? t.originalOnly : t.translate,
+      name: isRequested(dialog) ? labels.originalOnly : labels.translate,
       act: () => toggle(requestKey(dialog)),
     },
 );
@@ -43,7 +44,7 @@ messageMenuItems.content.add(
     (body.content?.text?.text ?? captionOf(body.content)) &&
     isTranslatable(dialog, body) && {
       icon: 'globe',
-      name: isRequested(dialog, seq) ? t.originalOnly : t.translate,
+      name: isRequested(dialog, seq) ? labels.originalOnly : labels.translate,
       act: () => toggle(requestKey(dialog, seq)),
     },
 );
@@ -52,7 +53,7 @@ messageMenuItems.content.add(
   (dialog, { seq, body }) =>
     isTranscribable(dialog, body) && {
       icon: 'mic',
-      name: isRequested(dialog, seq, true) ? t.hideTranscript : t.transcribe,
+      name: isRequested(dialog, seq, true) ? labels.hideTranscript : labels.transcribe,
       act: () => toggle(requestKey(dialog, seq, true), true),
     },
 );

@@ -7,9 +7,9 @@ import { Lazy } from '../../ui/lazy.tsx';
 import type { MenuItem } from '../../ui/menu.tsx';
 import type { Dialog } from '../../store/dialog.ts';
 import { dialog, me } from '../../store/state.ts';
-import { t } from '../../i18n/index.ts';
 import type { PostOrComment } from '../../slots/posts.ts';
 import { isRequested, isTranslatable, loadTranslationView } from './state.ts';
+import { labels } from './labels.ts';
 
 const wordsOf = (c?: Content) => c?.text?.text ?? captionOf(c);
 
@@ -28,7 +28,7 @@ export function translate(what: PostOrComment): MenuItem | false {
   return (
     d !== undefined && {
       icon: 'globe',
-      name: isRequested(d, seq) ? t.originalOnly : t.translate,
+      name: isRequested(d, seq) ? labels.originalOnly : labels.translate,
       act: () => void loadTranslationView().then((m) => void m.toggle(`${d.conversation_id}/${seq}`)),
     }
   );

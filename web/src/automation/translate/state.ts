@@ -6,6 +6,7 @@ import { isEncrypted } from '../../store/encrypted.ts';
 import { load } from '../../store/persist.ts';
 import type { Message } from '@kith/sdk/log';
 import { purposes } from '../../store/consents.ts';
+import { withStrings } from '../../i18n/strings.ts';
 
 /**
  * requested contains "<conversation>/<seq>" for single messages, "<conversation>/<seq>/audio" for
@@ -45,4 +46,4 @@ export const isTranscribable = (d: Dialog, body: Message['body']) =>
   mayLeaveServer(d, body) &&
   purposes.value.includes('transcription');
 
-export const loadTranslationView = () => import('./view.tsx');
+export const loadTranslationView = () => withStrings(import('./view.tsx'));

@@ -13,6 +13,7 @@ import { targetLanguage } from './state.ts';
 import './translate.css';
 import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';
+import { labels } from './labels.ts';
 
 export { toggle };
 
@@ -174,7 +175,7 @@ export function TranslationBanner({ conversation }: { conversation: number }) {
           <Icon name="down" small />
         </button>
       )}
-      <button class="icon" aria-label={t.originalOnly} onClick={() => void toggle(`${conversation}`)}>
+      <button class="icon" aria-label={labels.originalOnly} onClick={() => void toggle(`${conversation}`)}>
         <Icon name="x" small />
       </button>
     </p>

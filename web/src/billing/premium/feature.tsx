@@ -1,23 +1,21 @@
 // The Premium subscription, and offers at the limits that it raises.
 
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { deletionNotes } from '../../slots/account.ts';
 import { limitHints, paywalls } from '../../slots/limits.ts';
 import { settingsPages } from '../../slots/settings.ts';
 import { errorPrompts } from '../../store/slots.ts';
 import { Lazy, lazyModule } from '../../ui/lazy.tsx';
-import type { Strings } from './i18n/en.ts';
+import { labels } from './labels.ts';
 
-const strings = stringsOf<Strings>('billing/premium');
-
-const loadPrompts = () => import('./prompts.tsx');
+const loadPrompts = () => withStrings(import('./prompts.tsx'));
 const stateModule = lazyModule(() => import('../../store/premium.ts'));
 
 settingsPages.subscription.add(() => ({
   name: 'premium',
-  title: strings.settingsTitle,
+  title: labels.settingsTitle,
   icon: 'star',
-  view: <Lazy load={() => import('./settings.tsx')} name="PremiumSettings" />,
+  view: <Lazy load={() => withStrings(import('./settings.tsx'))} name="PremiumSettings" />,
   isHidden: !stateModule()?.premium.value.enabled,
 }));
 

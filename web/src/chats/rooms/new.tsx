@@ -12,6 +12,7 @@ import './rooms.css';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { usePagedQuery } from '../../store/queries.ts';
+import { labels } from './labels.ts';
 
 export function NewRoom() {
   const name = useDraft('room new', 'name', '');
@@ -40,7 +41,7 @@ export function NewRoom() {
     }
   };
   return (
-    <Sheet title={t.newRoom}>
+    <Sheet title={labels.newRoom}>
       <div class="scroll rooms">
         <form class="form" onSubmit={(e) => void create(e)}>
           <p class="small soft">{strings.roomDescription}</p>

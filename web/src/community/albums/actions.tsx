@@ -22,6 +22,7 @@ import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /** These match the server's limits. */
 const [longestTitle, longestCaption, mostItems] = [100, 300, 500];
@@ -112,7 +113,7 @@ export function create(conversation_id: number, { meetup, title = '' }: { meetup
   openSheet(() => (
     <Form
       draft={`album in ${conversation_id} ${about ?? ''}`}
-      name={strings.newAlbum}
+      name={labels.newAlbum}
       action={strings.create}
       conversation={conversation_id}
       page={page}

@@ -3,7 +3,7 @@
 import type { PostItem } from '@kith/sdk/types';
 import type { VNode } from 'preact';
 import { meetupOf } from '../../components/text/preview.ts';
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { isAlbum } from '../../store/message-content.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
@@ -15,15 +15,13 @@ import {
   tribeSidebars,
   tribeTabs,
 } from '../tribes/slots.ts';
-import type { Strings } from './i18n/en.ts';
+import { labels } from './labels.ts';
 
-const strings = stringsOf<Strings>('community/albums');
-
-const loadList = () => import('./list.tsx');
+const loadList = () => withStrings(import('./list.tsx'));
 
 const albumPost = (item: PostItem, whole?: boolean): VNode => (
   <div class="album-slot">
-    <Lazy load={() => import('./album.tsx')} name="AlbumPost" props={{ item, whole }} />
+    <Lazy load={() => withStrings(import('./album.tsx'))} name="AlbumPost" props={{ item, whole }} />
   </div>
 );
 
@@ -31,7 +29,7 @@ tribeTabs.add(
   ({ conversation_id: conversation, rights, role, visibility }) =>
     (role || visibility === 'PUBLIC') && {
       name: 'albums',
-      title: strings.tabTitle,
+      title: labels.tabTitle,
       icon: 'photo',
       view: <Lazy load={loadList} name="Albums" props={{ conversation, rights }} />,
     },
@@ -44,9 +42,9 @@ newPostButtons.add(
     dialog.info?.page_of && (
       <button
         class="icon"
-        aria-label={strings.newAlbum}
-        title={strings.newAlbum}
-        onClick={async () => (await import('./actions.tsx')).create(dialog.conversation_id!)}
+        aria-label={labels.newAlbum}
+        title={labels.newAlbum}
+        onClick={async () => (await withStrings(import('./actions.tsx'))).create(dialog.conversation_id!)}
       >
         <Icon name="copy" />
       </button>

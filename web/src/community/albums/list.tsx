@@ -14,6 +14,7 @@ import { usePagedQuery } from '../../store/queries.ts';
 import { EmptyState, toPost, type Rights } from '../tribes/common.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /**
  * Albums.List can return empty pages while it scans a long log. These limit how many pages nextAlbums
@@ -52,7 +53,7 @@ export function Albums({ conversation, rights }: { conversation: number; rights:
       onClick={() => void loadActions().then((m) => m.create(conversation))}
     >
       <Icon name="plus" small />
-      {strings.newAlbum}
+      {labels.newAlbum}
     </button>
   );
   if (!list) return null;

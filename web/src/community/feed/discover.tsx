@@ -16,6 +16,7 @@ import { Listing } from './listing.tsx';
 import { searchArea, AreaFilter, AreaHint } from './area.tsx';
 import { FeedHeader } from './header.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 type Kind = keyof typeof strings.kinds;
 
@@ -46,7 +47,7 @@ export function Discover({ tag }: { tag?: string }) {
   const placed = !minor && kind !== 'CHANNEL';
   const query: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
   return (
-    <section class="main-pane opened" aria-label={strings.streams.discover}>
+    <section class="main-pane opened" aria-label={labels.streams.discover}>
       <FeedHeader at="discover" />
       <div class="scroll">
         <div class="wall">

@@ -21,6 +21,7 @@ import { strings as ofTribes } from '../tribes/strings.ts';
 import { discoveryEnabled } from '../../store/features.ts';
 import { FeedHeader } from './header.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 const feeds = (d?: Dialog) =>
   (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;
@@ -76,7 +77,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
   };
   const ended = list && !list.page.cursor;
   return (
-    <section class={first && !tribes.value.length ? 'main-pane' : 'main-pane opened'} aria-label={strings.streams.feed}>
+    <section class={first && !tribes.value.length ? 'main-pane' : 'main-pane opened'} aria-label={labels.streams.feed}>
       <Layers conversation={conversation} seq={seq} rights={rights.get(conversation)}>
         <FeedHeader at="feed" />
         <div class="scroll" ref={scroll}>

@@ -7,16 +7,16 @@ import { unreadNotices } from '../../store/tribe-activity.ts';
 import { strings as ofTribes } from '../tribes/strings.ts';
 import { streamLinks } from '../tribes/slots.ts';
 import './feed.css';
-import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /**
  * FeedHeader shows the screen's title. Phones have no sidebar, so there it shows tabs for the three
  * screens and a link to the user's tribes.
  */
-export const FeedHeader = ({ at }: { at: keyof typeof strings.streams }) => (
+export const FeedHeader = ({ at }: { at: keyof typeof labels.streams }) => (
   <header class="bar feed-header">
     <h1 class="headline grow">
-      <span class="truncate">{strings.streams[at]}</span>
+      <span class="truncate">{labels.streams[at]}</span>
     </h1>
     <nav class="tabs grow" aria-label={t.whatToShow}>
       {streamLinks.all().map(({ name, title }) => (

@@ -24,11 +24,12 @@ import { searchArea, AreaFilter, AreaHint } from './area.tsx';
 import { deletions, FeedbackSheet, showFailure } from './feedback.tsx';
 import { FeedHeader } from './header.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 export function Recommended() {
   const { on, set } = consentSetting('recommendations');
   return (
-    <section class="main-pane opened" aria-label={strings.streams.recommended}>
+    <section class="main-pane opened" aria-label={labels.streams.recommended}>
       <FeedHeader at="recommended" />
       <div class="scroll">
         <div class="wall">

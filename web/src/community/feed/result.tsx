@@ -35,7 +35,7 @@ export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
       ? [
           toChat(id),
           <GroupAvatar group={f} size={52} />,
-          f.kind === 'GROUP' ? [t.group, t.members(members)] : [strings.kind.CHANNEL, t.subscribers(members)],
+          f.kind === 'GROUP' ? [strings.group, t.members(members)] : [strings.kind.CHANNEL, t.subscribers(members)],
         ]
       : [
           toTribe(id),

@@ -1,7 +1,7 @@
 // Events in tribes.
 
 import { meetupOf, previewText } from '../../components/text/preview.ts';
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { textOf } from '../../store/message-content.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
@@ -15,23 +15,21 @@ import {
   tribeTabs,
   wallHeaders,
 } from '../tribes/slots.ts';
-import type { Strings } from './i18n/en.ts';
+import { labels } from './labels.ts';
 
-const strings = stringsOf<Strings>('community/meetups');
-
-const loadLists = () => import('./lists.tsx');
-const loadPreview = () => import('./preview.tsx');
+const loadLists = () => withStrings(import('./lists.tsx'));
+const loadPreview = () => withStrings(import('./preview.tsx'));
 
 personalLists.add(() => ({
   name: 'events',
-  title: strings.myEventsTitle,
+  title: labels.myEventsTitle,
   icon: 'event',
   view: <Lazy load={loadLists} name="MyEvents" />,
 }));
 
 tribeTabs.add(({ conversation_id: conversation, rights, role }) => ({
   name: 'events',
-  title: strings.tabTitle,
+  title: labels.tabTitle,
   icon: 'event',
   view: <Lazy load={loadLists} name="TribeEvents" props={{ conversation, rights, member: Boolean(role) }} />,
 }));
@@ -55,9 +53,9 @@ newPostButtons.add(
     !dialog.info?.page_of && (
       <button
         class="icon"
-        aria-label={strings.newEvent}
-        title={strings.newEvent}
-        onClick={async () => (await import('./form.tsx')).announce(dialog.conversation_id!)}
+        aria-label={labels.newEvent}
+        title={labels.newEvent}
+        onClick={async () => (await withStrings(import('./form.tsx'))).announce(dialog.conversation_id!)}
       >
         <Icon name="event" />
       </button>
@@ -70,7 +68,7 @@ postContents.add(
     meetupOf({ content }) && (
       <div class="meetup-slot">
         <Lazy
-          load={() => import('./card.tsx')}
+          load={() => withStrings(import('./card.tsx'))}
           name="Meetup"
           props={{ conversation, seq, whole, plain: textOf(content).text! }}
         />

@@ -24,6 +24,7 @@ import { day, isKnownZone, ownZone, startingAt, wallTime, zoneName, type WallTim
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import './meetups.css';
+import { labels } from './labels.ts';
 
 /** These match the server's limits. */
 const longest = { title: 100, description: 1000, address: 300 };
@@ -98,7 +99,7 @@ export function announce(conversation_id: number) {
     const part = partOf(useDraft(form, 'plan', blank()));
     return (
       <Form
-        title={strings.newEvent}
+        title={labels.newEvent}
         action={strings.announce}
         ready={Boolean(part.now.title.trim()) && isValidAudience(part.now.readers)}
         save={() => create(part.now)}

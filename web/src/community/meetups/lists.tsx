@@ -16,6 +16,7 @@ import { affectsMeetup } from '../../store/upcoming-meetups.ts';
 import type { Upcoming } from '../tribes/slots.ts';
 import { MeetupRow, isOver, keyOf } from './row.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 export function MeetupSidebar({ coming: [next, ...rest], renew }: Upcoming) {
   return (
@@ -96,7 +97,7 @@ export function TribeEvents({
               onClick={() => void import('./form.tsx').then((m) => m.announce(conversation))}
             >
               <Icon name="plus" small />
-              {strings.newEvent}
+              {labels.newEvent}
             </button>
           )}
         </p>

@@ -2,6 +2,7 @@
 
 import { NavTab } from '../../components/nav-tab.tsx';
 import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { toLastTribe, toTribe } from '../../route.ts';
 import { createItems } from '../../slots/chat-list.ts';
 import { messageContents } from '../../slots/message.ts';
@@ -13,8 +14,10 @@ import { tribes } from '../../store/state.ts';
 import { unreadNotices } from '../../store/tribe-activity.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { closeSheet } from '../../ui/sheet.tsx';
+import { labels } from './labels.ts';
+import './feature.css';
 
-const openNewTribe = async (): Promise<void> => (await import('./form.tsx')).createTribe();
+const openNewTribe = async (): Promise<void> => (await withStrings(import('./form.tsx'))).createTribe();
 
 function openPage(): void {
   closeSheet();
@@ -27,7 +30,7 @@ tabs.add(
       <NavTab
         href={currentTab === 'tribes' ? toTribe() : toLastTribe()}
         icon="tribes"
-        title={t.tribes}
+        title={labels.tribes}
         isCurrent={currentTab === 'tribes'}
         badge={tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0}
       />
@@ -37,7 +40,7 @@ tabs.add(
 screens.add(
   (at) =>
     at.at === 'tribes' && {
-      view: <Lazy load={() => import('./tribes.tsx')} name="Tribes" />,
+      view: <Lazy load={() => withStrings(import('./tribes.tsx'))} name="Tribes" />,
       tab: 'tribes',
       layout: 'tribes',
     },
@@ -46,7 +49,7 @@ screens.add(
 chatScreens.add(
   (dialog, seq) =>
     (dialog.info?.type === 'TRIBE' || dialog.info?.page_of) && (
-      <Lazy load={() => import('./page.tsx')} name="PageInChats" props={{ dialog, seq }} />
+      <Lazy load={() => withStrings(import('./page.tsx'))} name="PageInChats" props={{ dialog, seq }} />
     ),
 );
 
@@ -55,7 +58,7 @@ messageContents.add((dialog, { body }) => {
   return (
     post && (
       <div class="embed post-embed">
-        <Lazy load={() => import('./shared-post.tsx')} name="SharedPost" props={post} quiet />
+        <Lazy load={() => withStrings(import('./shared-post.tsx'))} name="SharedPost" props={post} quiet />
       </div>
     )
   );
@@ -65,8 +68,8 @@ createItems.add(
   () =>
     offers('tribes') && {
       icon: 'tribes',
-      name: t.newTribe,
-      hint: t.tribeSummary,
+      name: labels.newTribe,
+      hint: labels.tribeSummary,
       act: openNewTribe,
     },
 );
@@ -76,7 +79,7 @@ createItems.add(
     hasOwnPage() && {
       icon: 'write',
       name: t.yourPage,
-      hint: t.pageSummary,
+      hint: labels.pageSummary,
       act: openPage,
     },
 );

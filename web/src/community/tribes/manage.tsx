@@ -57,7 +57,7 @@ const About = ({ tribe }: Props) => (
     <TribeIntro tribe={tribe} />
     {tribe.rules && (
       <>
-        <h3>{t.rules}</h3>
+        <h3>{strings.rules}</h3>
         <TribeRules rules={tribe.rules} />
       </>
     )}

@@ -150,7 +150,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                   <TribeIntro tribe={tribe} />
                   {tribe.rules && (
                     <div>
-                      <h2>{t.rules}</h2>
+                      <h2>{strings.rules}</h2>
                       <TribeRules rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} />
                     </div>
                   )}

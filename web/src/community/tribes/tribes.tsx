@@ -28,6 +28,7 @@ import { openSheet } from '../../ui/sheet.tsx';
 import { offers } from '../../store/features.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
 import { personalLists, streamLinks, streamPanes, type Section } from './slots.ts';
+import { labels } from './labels.ts';
 
 const ownList = (name: keyof typeof strings.lists, icon: IconName): Section => ({
   name,
@@ -97,9 +98,9 @@ function ListPane({ list }: { list: Section }): VNode {
 export function Home({ at }: { at?: string }) {
   const unread = unreadNotices();
   return (
-    <section class="side" aria-label={t.tribes}>
+    <section class="side" aria-label={labels.tribes}>
       <header class="bar">
-        <h1 class="grow">{t.tribes}</h1>
+        <h1 class="grow">{labels.tribes}</h1>
         <button
           class="icon"
           aria-label={t.createMenu}

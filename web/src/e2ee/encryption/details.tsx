@@ -9,6 +9,7 @@ import { openSafetyNumber } from './safety.tsx';
 import { confirmClearSecret, confirmEnd, setTimer, timerChoices, timerOf } from './secret.tsx';
 import { chatStates, isRefused, isSecret, trust } from '../../store/encryption.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /** EncryptionNote says that a chat is encrypted, and which features it therefore lacks. */
 export function EncryptionNote({ dialog: d }: { dialog: Dialog }) {
@@ -42,7 +43,7 @@ export function SecretChatRows({ dialog: d }: { dialog: Dialog }) {
       <MuteSettings dialog={d} />
       {chatStates.value.get(chat)?.block?.reason !== 'closed' && (
         <Select
-          name={t.selfDestruct}
+          name={labels.selfDestruct}
           hint={strings.timerDescription}
           now={timerOf(chat)}
           among={timerChoices(chat)}

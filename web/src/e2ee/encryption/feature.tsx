@@ -3,7 +3,7 @@
 import { effect } from '@preact/signals';
 import { KithError } from '../../api/socket.ts';
 import { t } from '../../i18n/index.ts';
-import { stringsOf } from '../../i18n/strings.ts';
+import { loadAllStrings, withStrings } from '../../i18n/strings.ts';
 import { deletionWarnings, exportWriters, linkApprovals, signOutWarnings } from '../../slots/account.ts';
 import { chatListNotices, chatMenuItems, clearConfirmations } from '../../slots/chat-list.ts';
 import { chatIntros, chatNotices, composerNotices } from '../../slots/chat.ts';
@@ -22,23 +22,21 @@ import { engineCalls } from '../../store/slots.ts';
 import { person } from '../../store/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
-import type { Strings } from './i18n/en.ts';
+import { labels } from './labels.ts';
 import { startEncryption } from './start.ts';
 
-const strings = stringsOf<Strings>('e2ee/encryption');
-
-const loadChat = () => import('./chat.tsx');
-const loadDetails = () => import('./details.tsx');
-const loadFormer = () => import('./former.tsx');
-const loadOnlyCopy = () => import('./only-copy.tsx');
-const loadSecretActions = () => import('./secret.tsx');
+const loadChat = () => withStrings(import('./chat.tsx'));
+const loadDetails = () => withStrings(import('./details.tsx'));
+const loadFormer = () => withStrings(import('./former.tsx'));
+const loadOnlyCopy = () => withStrings(import('./only-copy.tsx'));
+const loadSecretActions = () => withStrings(import('./secret.tsx'));
 
 // The engine
 
 sessionStarts.add(startEncryption);
 
 engineCalls.add(async (method, args) => {
-  const client = await import('./client.ts').catch(() => {
+  const client = await withStrings(import('./client.ts')).catch(() => {
     throw new KithError('offline', t.offline);
   });
   return client.invoke(method, args);
@@ -47,7 +45,9 @@ engineCalls.add(async (method, args) => {
 effect(() => {
   if (deviceState.value === 'ready' ? mayHoldHistory() : deviceState.value === 'locked' && hasLinkKey())
     // Starts the daily backup, and a new device's link and import. If offline, the next page load does.
-    import('./transfer.ts').catch(() => {});
+    loadAllStrings()
+      .then(() => import('./transfer.ts'))
+      .catch(() => {});
 });
 
 // Encrypted chats
@@ -109,14 +109,14 @@ chatMenuItems.tools.add(({ conversation_id: chat = 0, peer, side }, position) =>
   if (isSecret(chat))
     return {
       icon: 'hourglass',
-      name: t.selfDestruct,
+      name: labels.selfDestruct,
       act: async () => (await loadSecretActions()).openTimerMenu(position, chat, back),
     };
   return (
     !side &&
     canStartSecretChat(peer) && {
       icon: 'lock',
-      name: t.startSecretChat,
+      name: labels.startSecretChat,
       act: () => startSecretChat(peer!),
     }
   );
@@ -144,7 +144,7 @@ profileRows.add(
       <li>
         <button class="wide" onClick={() => startSecretChat(user)}>
           <Icon name="lock" />
-          {t.startSecretChat}
+          {labels.startSecretChat}
         </button>
       </li>
     ),
@@ -159,30 +159,32 @@ profileRows.add(
     ),
 );
 
-safetyNumberSheets.add(async (user) => (await import('./safety.tsx')).openSafetyNumber(user));
+safetyNumberSheets.add(async (user) => (await withStrings(import('./safety.tsx'))).openSafetyNumber(user));
 
 overlays.add(
   (at) =>
     at.at === 'chats' &&
-    at.scanned && <Lazy load={() => import('./links.tsx')} name="EncryptionLink" props={{ path: at.scanned }} quiet />,
+    at.scanned && (
+      <Lazy load={() => withStrings(import('./links.tsx'))} name="EncryptionLink" props={{ path: at.scanned }} quiet />
+    ),
 );
 
-linkApprovals.add(async (recipient) => (await import('./device-sheets.tsx')).linkApproval(recipient));
+linkApprovals.add(async (recipient) => (await withStrings(import('./device-sheets.tsx'))).linkApproval(recipient));
 
 // Settings, and the history that only this device has
 
 settingsPages.security.add(() => ({
   name: 'encryption',
-  title: strings.settingsTitle,
+  title: labels.settingsTitle,
   icon: 'shield',
-  view: <Lazy load={() => import('./settings.tsx')} name="EncryptionSettings" />,
+  view: <Lazy load={() => withStrings(import('./settings.tsx'))} name="EncryptionSettings" />,
   isHidden: deviceState.value === 'unavailable',
 }));
 
 storageSections.add(
   (onFreed) =>
     hasEncryptedChats.value && (
-      <Lazy load={() => import('./storage.tsx')} name="EncryptedStorage" props={{ onFreed }} />
+      <Lazy load={() => withStrings(import('./storage.tsx'))} name="EncryptedStorage" props={{ onFreed }} />
     ),
 );
 
@@ -197,4 +199,4 @@ signOutWarnings.add(
 
 deletionWarnings.add(() => mayHoldHistory() && <Lazy load={loadOnlyCopy} name="BeforeDeletion" quiet />);
 
-exportWriters.add(async (...args) => (await import('./export.ts')).saveChats(...args));
+exportWriters.add(async (...args) => (await withStrings(import('./export.ts'))).saveChats(...args));

@@ -11,6 +11,7 @@ import { openMenu, type MenuPosition } from '../../ui/menu.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { chatStates, deviceState, engine } from '../../store/encryption.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 export function showError(error: Error) {
   lastError.value = error.message || strings.failed;
@@ -82,7 +83,7 @@ export const setTimer = (chat: number, seconds: number) => void engine.setTimer(
 export const openTimerMenu = (at: MenuPosition, chat: number, back: HTMLElement | null) =>
   openMenu(
     at,
-    t.selfDestruct,
+    labels.selfDestruct,
     timerChoices(chat).map(([seconds, name]) => ({
       icon: seconds === timerOf(chat) ? 'check' : seconds ? 'hourglass' : 'x',
       name,

@@ -5,6 +5,7 @@ import { call, connected } from '../../api/socket.ts';
 import { hasEngineStore } from '../../store/encrypted.ts';
 import { onEvent } from '../../store/sync.ts';
 import { deviceState } from '../../store/encryption.ts';
+import { withStrings } from '../../i18n/strings.ts';
 
 /** How long to wait after Keys.Status has failed, in ms. */
 const retryDelay = 5000;
@@ -12,7 +13,7 @@ const retryDelay = 5000;
 /** startEncryption starts the engine if this device has used it before, or once the server offers it. */
 export function startEncryption() {
   if (!isEncryptionSupported()) return;
-  const load = () => import('./client.ts').then(stop, () => {}); // Retried on reconnect.
+  const load = () => withStrings(import('./client.ts')).then(stop, () => {}); // Retried on reconnect.
   const check = async () => {
     try {
       if (hasEngineStore() || (await call('Keys.Status', {})).available) void load();

@@ -1,6 +1,7 @@
 // Loads the crash and usage reporter once the user has opted in.
 
 import { computed, effect } from '@preact/signals';
+import { withStrings } from '../../i18n/strings.ts';
 import { consents } from '../../store/consents.ts';
 
 export const diagnosticsAllowed = computed(() => consents.value.some((c) => c.purpose === 'diagnostics' && c.given));
@@ -10,7 +11,7 @@ export function startDiagnostics() {
   const startMs = diagnosticsAllowed.value ? performance.now() : undefined;
   effect(() => {
     if (diagnosticsAllowed.value)
-      import('./reporter.ts').then(
+      withStrings(import('./reporter.ts')).then(
         (m) => m.startReporter(startMs),
         () => {}, // Reports are best effort.
       );

@@ -1,17 +1,15 @@
 // Restores data from an export.
 
 import { openFilePicker } from '../../components/file-picker.ts';
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { exportButtons } from '../../slots/account.ts';
-import type { Strings } from './i18n/en.ts';
-
-const strings = stringsOf<Strings>('identity/import');
+import { labels } from './labels.ts';
 
 const pickExport = (): void =>
-  openFilePicker('.zip', false, async ([file]) => (await import('./sheet.tsx')).openImport(file!));
+  openFilePicker('.zip', false, async ([file]) => (await withStrings(import('./sheet.tsx'))).openImport(file!));
 
 exportButtons.add((isOnline) => (
   <button class="button little" disabled={!isOnline} onClick={pickExport}>
-    {strings.importData}
+    {labels.importData}
   </button>
 ));

@@ -1,6 +1,7 @@
 // Locations in chats, and live location sharing.
 
 import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { attachItems } from '../../slots/chat.ts';
 import { messageContents } from '../../slots/message.ts';
 import { privacyRuleUsers } from '../../slots/settings.ts';
@@ -9,13 +10,16 @@ import { Lazy } from '../../ui/lazy.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { ownShares } from './state.ts';
 
-banners.add(() => ownShares.value.live?.length && <Lazy load={() => import('./banner.tsx')} name="LiveBanner" quiet />);
+banners.add(
+  () =>
+    ownShares.value.live?.length && <Lazy load={() => withStrings(import('./banner.tsx'))} name="LiveBanner" quiet />,
+);
 
 attachItems.add((dialog) => ({
   icon: 'place',
   name: t.location,
   async act() {
-    const { ShareLocation } = await import('./start.tsx');
+    const { ShareLocation } = await withStrings(import('./start.tsx'));
     openSheet(() => <ShareLocation dialog={dialog} />);
   },
 }));
@@ -25,7 +29,7 @@ messageContents.add(
     (content?.location || content?.live) && (
       <div class="embed">
         <Lazy
-          load={() => import('./message.tsx')}
+          load={() => withStrings(import('./message.tsx'))}
           name="LocationMessage"
           props={{ content, conversation, seq }}
           quiet

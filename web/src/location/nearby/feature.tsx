@@ -2,7 +2,7 @@
 
 import { computed, effect } from '@preact/signals';
 import { NavTab } from '../../components/nav-tab.tsx';
-import { t } from '../../i18n/index.ts';
+import { loadAllStrings, withStrings } from '../../i18n/strings.ts';
 import { toNearby } from '../../route.ts';
 import { groupAccessRows } from '../../slots/details.ts';
 import { privacyRuleUsers } from '../../slots/settings.ts';
@@ -11,6 +11,7 @@ import { isEncrypted } from '../../store/encrypted.ts';
 import { nearby, nearbyEnabled, reporting } from '../../store/nearby.ts';
 import { isAdmin } from '../../store/permissions.ts';
 import { Lazy } from '../../ui/lazy.tsx';
+import { labels } from './labels.ts';
 
 tabs.add(
   (currentTab) =>
@@ -18,10 +19,10 @@ tabs.add(
       <NavTab
         href={toNearby}
         icon="nearby"
-        title={t.nearby}
+        title={labels.nearby}
         isCurrent={currentTab === 'nearby'}
         badge={Boolean(nearby.value?.area)}
-        badgeLabel={t.shownNearby}
+        badgeLabel={labels.shownNearby}
       />
     ),
 );
@@ -33,7 +34,7 @@ screens.add(
   (at) =>
     at.at === 'nearby' &&
     !isDisabled.value && {
-      view: <Lazy load={() => import('./nearby.tsx')} name="Nearby" />,
+      view: <Lazy load={() => withStrings(import('./nearby.tsx'))} name="Nearby" />,
       tab: 'nearby',
       layout: 'wide',
     },
@@ -47,7 +48,7 @@ groupAccessRows.add((dialog, group) => {
     !isEncrypted(conversation) &&
     (joinable || (admin && nearbyEnabled.value)) && (
       <Lazy
-        load={() => import('./group-place.tsx')}
+        load={() => withStrings(import('./group-place.tsx'))}
         name="GroupPlace"
         props={{ conversation, admin, joinable }}
         quiet
@@ -59,5 +60,8 @@ groupAccessRows.add((dialog, group) => {
 privacyRuleUsers.add((action) => action === 'SEE_NEARBY' && nearbyEnabled.value);
 
 effect(() => {
-  if (reporting.value) import('./tracking.ts').catch(() => {}); // If it fails to load, the user stays visible in their last area.
+  if (reporting.value)
+    loadAllStrings()
+      .then(() => import('./tracking.ts'))
+      .catch(() => {}); // If it fails to load, the user stays visible in their last area.
 });

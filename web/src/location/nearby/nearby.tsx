@@ -24,6 +24,7 @@ import { PlaceList, Places, useNearbyPlaces } from './places.tsx';
 import { PrivatePlaces } from './private/private.tsx';
 import { busy, show, showAgain, showFor, locationErrorMessage } from './visibility.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /** The visibility duration options, in minutes. Options above the server's maximum are omitted. */
 const times = [30, 60, 180, 480, 1440];
@@ -48,9 +49,9 @@ export function Nearby() {
   );
   return (
     <div class={`near${places && (area || around.here) ? ' with-map' : ''}`}>
-      <section class="side" aria-label={t.nearby}>
+      <section class="side" aria-label={labels.nearby}>
         <header class="bar">
-          <h1 class="grow">{t.nearby}</h1>
+          <h1 class="grow">{labels.nearby}</h1>
           <a class="icon" href={toSettings('privacy')} aria-label={strings.whoSees} title={strings.whoSees}>
             <Icon name="settings" />
           </a>

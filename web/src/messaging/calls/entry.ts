@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { throttled } from '../../api/throttle.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { onEvent } from '../../store/sync.ts';
 
 /** callsLoaded is true once this tab has made a call or learned of one. */
@@ -11,7 +12,7 @@ export const callsLoaded = signal(false);
 /** callsEnabled is true if the tenant offers calls. */
 export const callsEnabled = signal(false);
 
-const load = () => import('./incoming.ts');
+const load = () => withStrings(import('./incoming.ts'));
 
 /** Retry delay after a transient error, in ms. */
 const retryDelay = 2000;

@@ -1,5 +1,6 @@
 // Voice and video calls.
 
+import { withStrings } from '../../i18n/strings.ts';
 import { signOutSteps } from '../../slots/account.ts';
 import { chatBars, chatButtons } from '../../slots/chat.ts';
 import { detailsButtons } from '../../slots/details.ts';
@@ -10,11 +11,14 @@ import { banners } from '../../slots/shell.ts';
 import { me } from '../../store/state.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { callsEnabled, callsLoaded } from './entry.ts';
+import './feature.css';
 
-const loadChat = () => import('./ui/chat.tsx');
-const loadActions = () => import('./actions.ts');
+const loadChat = () => withStrings(import('./ui/chat.tsx'));
+const loadActions = () => withStrings(import('./actions.ts'));
 
-banners.add(() => callsLoaded.value && <Lazy load={() => import('./ui/host.tsx')} name="CallHost" quiet />);
+banners.add(
+  () => callsLoaded.value && <Lazy load={() => withStrings(import('./ui/host.tsx'))} name="CallHost" quiet />,
+);
 
 chatButtons.add((dialog) => callsEnabled.value && <Lazy load={loadChat} name="CallButtons" props={{ dialog }} quiet />);
 

@@ -1,5 +1,6 @@
 // Entry points for catch-up and reminders.
 
+import { withStrings } from '../../i18n/strings.ts';
 import { userResource } from '../../store/resource.ts';
 
 /** Whether any reminder is due. The reminders themselves are not stored on the device. */
@@ -13,11 +14,11 @@ export const reminderDue = userResource({
 
 /** openMissed shows highlights of the messages after seq `after`, or of the unread messages by default. */
 export const openMissed = async (conversation: number, after?: number) =>
-  (await import('./missed.tsx')).showMissed(conversation, after);
+  (await withStrings(import('./missed.tsx'))).showMissed(conversation, after);
 
 /**
  * openRemind opens the reminder sheet for a message. `at` is its send time, used to resolve relative dates
  * in `text`.
  */
 export const openRemind = async (conversation: number, seq: number, text = '', at = 0) =>
-  (await import('./remind.tsx')).showReminderSheet(conversation, seq, text, at);
+  (await withStrings(import('./remind.tsx'))).showReminderSheet(conversation, seq, text, at);

@@ -1,6 +1,6 @@
 // Highlights of unread messages, and reminders.
 
-import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { askOverviews, highlightsItems, reminderItems } from '../../slots/catch-up.ts';
 import { chatMenuItems } from '../../slots/chat-list.ts';
 import { unreadRows } from '../../slots/chat.ts';
@@ -11,13 +11,15 @@ import { isEncrypted } from '../../store/encrypted.ts';
 import { isThread } from '../../store/threads.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { openMissed, openRemind, reminderDue } from './entry.ts';
+import { labels } from './labels.ts';
+import './feature.css';
 
 /** Highlights are offered from this many unread messages, which is more than fits on one screen. */
 const minUnread = 12;
 
 highlightsItems.add((conversation) => ({
   icon: 'clock',
-  name: t.whatMissed,
+  name: labels.whatMissed,
   act: () => void openMissed(conversation),
 }));
 
@@ -37,7 +39,7 @@ unreadRows.add(
           aria-haspopup="dialog"
           onClick={() => void openMissed(dialog.conversation_id!, after)}
         >
-          {t.whatMissed}
+          {labels.whatMissed}
         </button>
       </li>
     ),
@@ -45,12 +47,16 @@ unreadRows.add(
 
 reminderItems.add((...message) => ({
   icon: 'bell',
-  name: t.remindMe,
+  name: labels.remindMe,
   act: () => void openRemind(...message),
 }));
 
-askOverviews.add(() => <Lazy load={() => import('./overview.tsx')} name="CatchUpOverview" />);
+askOverviews.add(() => <Lazy load={() => withStrings(import('./overview.tsx'))} name="CatchUpOverview" />);
 
-recommendationButtons.add(() => <Lazy load={() => import('./ask-assistant.tsx')} name="AskForAdvice" quiet />);
+recommendationButtons.add(() => (
+  <Lazy load={() => withStrings(import('./ask-assistant.tsx'))} name="AskForAdvice" quiet />
+));
 
-banners.add(() => reminderDue.value && <Lazy load={() => import('./reminders.tsx')} name="ReminderBanner" quiet />);
+banners.add(
+  () => reminderDue.value && <Lazy load={() => withStrings(import('./reminders.tsx'))} name="ReminderBanner" quiet />,
+);

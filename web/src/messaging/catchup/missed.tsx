@@ -8,11 +8,12 @@ import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { searchIn, setSearchText } from '../../store/search.ts';
 import { dialog } from '../../store/state.ts';
 import { serverNow } from '../../store/time.ts';
-import { formatDateTime, t } from '../../i18n/index.ts';
+import { formatDateTime } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { Highlights, messageCountLabel, quotesOf, Summarize, Topics, Authors } from './digest.tsx';
 import { affectsMessages } from '../messages/quotes.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 const day = 86_400_000;
 
@@ -29,7 +30,7 @@ export function showMissed(conversation_id: number, after?: number) {
   openSheet(() => {
     const chosen = useSignal(names[0]!);
     return (
-      <Sheet title={t.whatMissed}>
+      <Sheet title={labels.whatMissed}>
         <div class="tabs period-tabs" role="group" aria-label={strings.sinceWhen}>
           {names.map((name) => (
             <button

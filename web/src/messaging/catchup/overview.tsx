@@ -9,7 +9,6 @@ import { titleOf } from '../../store/titles.ts';
 import { ChatAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { dialog, dialogs } from '../../store/state.ts';
-import { t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { Highlights, messageCountLabel, quotesOf, Summarize, Topics } from './digest.tsx';
 import { openMissed } from './entry.ts';
@@ -17,6 +16,7 @@ import { toMessage, affectsMessages } from '../messages/quotes.ts';
 import { Reminders } from './reminders.tsx';
 import { ResultsByAuthor } from './by-author.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 /** The search query. It outlives the component so that Back restores the results, but is never persisted. */
 const query = signal('');
@@ -70,8 +70,8 @@ export function CatchUpOverview() {
         </form>
         {query.value && <ResultsByAuthor key={query.value} words={query.value} />}
       </section>
-      <section aria-label={t.whatMissed}>
-        <h2>{t.whatMissed}</h2>
+      <section aria-label={labels.whatMissed}>
+        <h2>{labels.whatMissed}</h2>
         <AllChats seek={seek} />
       </section>
       <section aria-label={strings.reminders}>

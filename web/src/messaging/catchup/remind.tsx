@@ -7,9 +7,10 @@ import { timePresets } from '../messages/time-presets.ts';
 import { Time } from '../messages/scheduled.tsx';
 import { enqueue } from '../../store/outbox.ts';
 import { serverNow } from '../../store/time.ts';
-import { formatFutureTime, t } from '../../i18n/index.ts';
+import { formatFutureTime } from '../../i18n/index.ts';
 import { parseTimes } from './times.ts';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 const hour = 3_600_000;
 
@@ -41,7 +42,7 @@ export async function showReminderSheet(conversation_id: number, seq: number, te
   openSheet(() => {
     const own = useSignal(Math.ceil((now + 2 * hour) / hour) * hour);
     return (
-      <Sheet title={t.remindMe}>
+      <Sheet title={labels.remindMe}>
         <ul class="rows time-presets scroll">
           {choices
             .filter(({ at }, i) => choices.findIndex((other) => other.at === at) === i)

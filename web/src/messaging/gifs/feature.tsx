@@ -1,13 +1,18 @@
 // The GIF picker.
 
-import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { animationSends, pickerTabs } from '../../slots/chat.ts';
 import { Lazy } from '../../ui/lazy.tsx';
+import { labels } from './labels.ts';
 
 pickerTabs.add((conversation) => ({
   name: 'gifs',
-  title: t.gifs,
-  view: <Lazy load={() => import('./picker.tsx')} name="GifPicker" props={{ conversation }} />,
+  title: labels.gifs,
+  view: <Lazy load={() => withStrings(import('./picker.tsx'))} name="GifPicker" props={{ conversation }} />,
 }));
 
-animationSends.add((file) => import('./recent.ts').then((m) => m.addRecent(file)).catch(() => {})); // The list is optional.
+animationSends.add((file) =>
+  withStrings(import('./recent.ts'))
+    .then((m) => m.addRecent(file))
+    .catch(() => {}),
+); // The list is optional.

@@ -21,6 +21,7 @@ import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { Step, Warning } from './step.tsx';
 import { strings } from './strings.ts';
 import { openUnfinished } from './unfinished.tsx';
+import { labels } from './labels.ts';
 
 const changes = ['ImportClaimsChanged', 'ImportChanged', 'AccessChanged'];
 
@@ -112,7 +113,7 @@ function AuthorList({ conversation }: { conversation: number }) {
   const open = (author: Author) =>
     openSheet(() => <AuthorSheet conversation={conversation} author={author} back={() => openAuthors(conversation)} />);
   return (
-    <Sheet title={t.importedAuthors}>
+    <Sheet title={labels.importedAuthors}>
       <Step>
         {error && <Warning>{error}</Warning>}
         {isOwner(conversation) &&
@@ -215,7 +216,7 @@ function AuthorSheet({ conversation: conversation_id, author: initial, back = cl
     </>
   );
   return (
-    <Sheet title={t.importedAuthor}>
+    <Sheet title={labels.importedAuthor}>
       <Step buttons={buttons}>
         <p class="import-author">
           <PersonAvatar id={user_id ?? ''} importedName={name} />

@@ -1,7 +1,6 @@
 // Imports a chat from another app, and lets members claim its authors.
 
 import type { Message } from '@kith/sdk/log';
-import { t } from '../../i18n/index.ts';
 import { createItems } from '../../slots/chat-list.ts';
 import { chatBars } from '../../slots/chat.ts';
 import { groupContentRows } from '../../slots/details.ts';
@@ -16,6 +15,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { ImportClaims } from './claims.tsx';
 import { loadImportedAuthors, loadImportSheet, openImportedAuthor } from './entry.ts';
+import { labels } from './labels.ts';
 
 /** isClaimable reports whether a message has an imported author whom the user could claim. Threads list no authors. */
 const isClaimable = (d: Dialog, { by, body }: Message): boolean =>
@@ -27,8 +27,8 @@ createItems.add(
   () =>
     offers('user_imports') && {
       icon: 'take',
-      name: t.importChat,
-      hint: t.importSummary,
+      name: labels.importChat,
+      hint: labels.importSummary,
       act: openImport,
     },
 );
@@ -51,7 +51,7 @@ messageMenuItems.author.add(
   (dialog, message) =>
     isClaimable(dialog, message) && {
       icon: 'people',
-      name: t.importedAuthor,
+      name: labels.importedAuthor,
       act: () => void openImportedAuthor(dialog.conversation_id!, message.body.imported!),
     },
 );
@@ -66,7 +66,7 @@ groupContentRows.add(
           aria-haspopup="dialog"
           onClick={async () => (await loadImportedAuthors()).openAuthors(dialog.conversation_id!)}
         >
-          <span class="grow">{t.importedAuthors}</span>
+          <span class="grow">{labels.importedAuthors}</span>
           <span class="value">
             <Icon name="next" small />
           </span>

@@ -9,6 +9,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { convert } from './convert.ts';
 import { dismissImport, isActive, job } from './job.ts';
+import { labels } from './labels.ts';
 import { Preview } from './preview.tsx';
 import { JobStep, percentDone } from './progress.tsx';
 import { maxChatBytes, openSource, SourceError, type Source } from './source.ts';
@@ -32,7 +33,9 @@ export function openImport() {
   openSheet(ImportSheet);
 }
 
-const ImportSheet = () => <Sheet title={t.importChat}>{job.value ? <JobStep job={job.value} /> : <Setup />}</Sheet>;
+const ImportSheet = () => (
+  <Sheet title={labels.importChat}>{job.value ? <JobStep job={job.value} /> : <Setup />}</Sheet>
+);
 
 function Setup() {
   const stage = useSignal<Stage>({ at: 'pick' });
@@ -143,7 +146,7 @@ export function ImportBanner() {
   const now = job.value;
   if (!now) return <UnfinishedBanner />;
   return (
-    <aside aria-label={t.importChat}>
+    <aside aria-label={labels.importChat}>
       <p class="banner import-banner">
         <Icon name="take" small />
         <span class="grow truncate">
@@ -164,7 +167,7 @@ function UnfinishedBanner() {
   const [first] = unfinishedImports.value;
   if (!first) return null;
   return (
-    <aside aria-label={t.importChat}>
+    <aside aria-label={labels.importChat}>
       <p class="banner import-banner">
         <Icon name="warn" small />
         <span class="grow truncate">

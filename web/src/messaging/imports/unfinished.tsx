@@ -4,11 +4,11 @@ import { useSignal } from '@preact/signals';
 import { httpCall } from '../../api/http.ts';
 import type { KithError } from '../../api/socket.ts';
 import { loadImportSheet } from './entry.ts';
-import { t } from '../../i18n/index.ts';
 import { setUnfinishedImport } from '../../store/imports.ts';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { Step, Warning } from './step.tsx';
 import { strings } from './strings.ts';
+import { labels } from './labels.ts';
 
 export const openUnfinished = (conversation: number) => openSheet(() => <Unfinished conversation={conversation} />);
 
@@ -35,7 +35,7 @@ function Unfinished({ conversation }: { conversation: number }) {
     </>
   );
   return (
-    <Sheet title={t.importChat}>
+    <Sheet title={labels.importChat}>
       <Step buttons={buttons}>
         {error.value && <Warning>{error.value}</Warning>}
         <p>

@@ -1,7 +1,7 @@
 // The panels of a thread and of a chat's list of threads.
 
 import { effect } from '@preact/signals';
-import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { navigate, route, toChat, toThread } from '../../route.ts';
 import { chatMenuItems } from '../../slots/chat-list.ts';
 import { chatPanels, dialogWithPanels } from '../../slots/shell.ts';
@@ -9,18 +9,26 @@ import { isEncrypted } from '../../store/encrypted.ts';
 import { dialogs } from '../../store/state.ts';
 import { hasThreads } from '../../store/threads.ts';
 import { Lazy } from '../../ui/lazy.tsx';
+import { labels } from './labels.ts';
 
 chatPanels.add(
   ({ conversation: chat, thread: seq, reply }) =>
     seq && (
-      <Lazy key={`${chat}/${seq}`} load={() => import('./panel.tsx')} name="ThreadPanel" props={{ chat, seq, reply }} />
+      <Lazy
+        key={`${chat}/${seq}`}
+        load={() => withStrings(import('./panel.tsx'))}
+        name="ThreadPanel"
+        props={{ chat, seq, reply }}
+      />
     ),
 );
 
 chatPanels.add((at) => {
   const dialog = at.threads && dialogWithPanels(at.conversation);
   return (
-    dialog && <Lazy key={at.conversation} load={() => import('./list.tsx')} name="ThreadList" props={{ dialog }} />
+    dialog && (
+      <Lazy key={at.conversation} load={() => withStrings(import('./list.tsx'))} name="ThreadList" props={{ dialog }} />
+    )
   );
 });
 
@@ -29,7 +37,7 @@ chatMenuItems.tools.add(
     hasThreads(dialog) &&
     !isEncrypted(dialog.conversation_id) && {
       icon: 'thread',
-      name: t.threads,
+      name: labels.threads,
       act: () => navigate(toChat(dialog.conversation_id!, 'threads')),
     },
 );

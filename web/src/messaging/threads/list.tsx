@@ -19,6 +19,7 @@ import { Unavailable } from './root.tsx';
 import { ThreadBadge } from '../messages/thread-link.tsx';
 import { strings } from './strings.ts';
 import './threads.css';
+import { labels } from './labels.ts';
 
 export function ThreadList({ dialog: d }: { dialog: Dialog }) {
   const chat = d.conversation_id!;
@@ -32,7 +33,7 @@ export function ThreadList({ dialog: d }: { dialog: Dialog }) {
     first.value = loaded!.first - 1;
   };
   return (
-    <SidePanel title={t.threads} subtitle={titleOf(d)} up={toChat(chat)}>
+    <SidePanel title={labels.threads} subtitle={titleOf(d)} up={toChat(chat)}>
       {!items.length && loaded?.first === 0 ? (
         <Unavailable title={strings.noThreads} why={hasPosts(d) ? '' : strings.noThreadsHint} />
       ) : !items.length && !connected.value ? (

@@ -82,7 +82,7 @@ function Thread({ chat, seq, reply }: Props) {
   );
   return (
     <SidePanel
-      title={hasPosts(parent) ? t.comments : strings.thread}
+      title={hasPosts(parent) ? strings.comments : strings.thread}
       subtitle={parent && titleOf(parent)}
       up={toChat(chat)}
       actions={actions}

@@ -1,12 +1,13 @@
 // Reports.
 
 import { t } from '../../i18n/index.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { messageMenuItems } from '../../slots/message.ts';
 import { reportMessage, reportSheets } from '../../slots/reports.ts';
 import { isService } from '../../store/dialog.ts';
 import { me } from '../../store/state.ts';
 
-reportSheets.add(async (target, options) => (await import('./report.tsx')).showReport(target, options));
+reportSheets.add(async (target, options) => (await withStrings(import('./report.tsx'))).showReport(target, options));
 
 messageMenuItems.safety.add(
   (dialog, message) =>

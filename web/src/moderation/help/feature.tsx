@@ -2,20 +2,18 @@
 
 import type { VNode } from 'preact';
 import { t } from '../../i18n/index.ts';
-import { stringsOf } from '../../i18n/strings.ts';
+import { withStrings } from '../../i18n/strings.ts';
 import { supportViews, suspensionViews } from '../../slots/account.ts';
 import { settingsPages } from '../../slots/settings.ts';
 import { settingsBadges } from '../../slots/shell.ts';
 import { Lazy } from '../../ui/lazy.tsx';
-import type { Strings } from '../cases/i18n/en.ts';
 import { ownCaseSheets } from '../cases/slots.ts';
 import { unreadCases } from '../cases/state.ts';
+import { labels } from './labels.ts';
 
-const strings = stringsOf<Strings>('moderation/cases');
+const loadStatus = () => withStrings(import('./account-status.tsx'));
 
-const loadStatus = () => import('./account-status.tsx');
-
-const help = (): VNode => <Lazy load={() => import('./help.tsx')} name="Help" />;
+const help = (): VNode => <Lazy load={() => withStrings(import('./help.tsx'))} name="Help" />;
 
 settingsPages.support.add(() => ({
   name: 'status',
@@ -26,7 +24,7 @@ settingsPages.support.add(() => ({
 
 settingsPages.support.add(() => ({
   name: 'help',
-  title: strings.helpTitle,
+  title: labels.helpTitle,
   icon: 'chats',
   view: help(),
   badge: unreadCases.value,
@@ -34,7 +32,7 @@ settingsPages.support.add(() => ({
 
 settingsBadges.add(() => unreadCases.value);
 
-ownCaseSheets.add(async (id) => (await import('./own-case.tsx')).showOwnCase(id));
+ownCaseSheets.add(async (id) => (await withStrings(import('./own-case.tsx'))).showOwnCase(id));
 
 supportViews.add(help);
 

@@ -20,6 +20,7 @@ import { useDraft } from '../../components/form-drafts.ts';
 import { me } from '../../store/state.ts';
 import { strings } from '../cases/strings.ts';
 import { usePolling } from '../../store/query.ts';
+import { labels } from './labels.ts';
 
 export const showOwnCase = (id?: number) => openSheet(() => <OwnCaseSheet initialId={id} />);
 
@@ -40,7 +41,7 @@ function OwnCaseSheet({ initialId }: { initialId?: number }) {
   useLayoutEffect(() => log.current!.scrollTo(0, log.current!.scrollHeight), [count]);
   const canReply = loaded ? kind !== 'REPORT' && loaded.case.state !== 'CLOSED' : !initialId;
   return (
-    <Sheet title={label(strings.kinds, kind) || strings.helpTitle}>
+    <Sheet title={label(strings.kinds, kind) || labels.helpTitle}>
       {loaded && <Status case={loaded.case} />}
       <div class="scroll own-case" role="log" aria-label={t.messages} tabIndex={0} ref={log}>
         {!id.value && (

@@ -1,5 +1,6 @@
 // The chat with the operator's announcements.
 
+import { withStrings } from '../../i18n/strings.ts';
 import { composerReplacements } from '../../slots/chat.ts';
 import { detailsPages } from '../../slots/details.ts';
 import { notificationSections } from '../../slots/settings.ts';
@@ -7,7 +8,7 @@ import { isService } from '../../store/dialog.ts';
 import { may } from '../../store/permissions.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 
-const loadChat = () => import('./chat.tsx');
+const loadChat = () => withStrings(import('./chat.tsx'));
 
 composerReplacements.add(
   (dialog) =>
@@ -16,4 +17,6 @@ composerReplacements.add(
 
 detailsPages.add((dialog) => isService(dialog) && <Lazy load={loadChat} name="ServiceDetails" props={{ dialog }} />);
 
-notificationSections.add(() => <Lazy load={() => import('./switches.tsx')} name="ServiceSwitches" quiet />);
+notificationSections.add(() => (
+  <Lazy load={() => withStrings(import('./switches.tsx'))} name="ServiceSwitches" quiet />
+));

@@ -19,6 +19,7 @@ import { sections } from './sections.ts';
 import type { Section } from '../cases/types.ts';
 import { strings } from './strings.ts';
 import './staff.css';
+import { labels } from './labels.ts';
 
 const allQueues = ['MODERATOR', 'SUPPORT', 'PRIVACY'] as const;
 const chosenQueue = signal<StaffMemberRole | undefined>(undefined);
@@ -39,9 +40,9 @@ export function StaffArea({ page, tribe }: { page: string; tribe?: number }) {
   }, [page, section, roles.length]);
   return (
     <>
-      <section class="side" aria-label={tribe ? strings.reports : t.staff}>
+      <section class="side" aria-label={tribe ? strings.reports : labels.staff}>
         <header class="bar">
-          {tribe ? <TribeTitle tribe={tribe} /> : <h1 class="grow">{t.staff}</h1>}
+          {tribe ? <TribeTitle tribe={tribe} /> : <h1 class="grow">{labels.staff}</h1>}
           {hasQueue && (
             <button class="icon keyboard-only" aria-label={t.settingsPages.keys} onClick={showShortcuts}>
               <Icon name="keyboard" />

@@ -4,7 +4,6 @@ import { plural } from '../../../i18n/plural.ts';
 const days = plural('en', { one: '# day', other: '# days' });
 
 export const en = {
-  settingsTitle: 'Assistants',
   // Ask section
   overview: 'Overview',
   assistants: 'Assistants',

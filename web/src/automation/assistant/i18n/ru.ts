@@ -5,7 +5,6 @@ import type { Strings } from './en.ts';
 const days = russian('# день', '# дня', '# дней');
 
 export const ru: Strings = {
-  settingsTitle: 'Ассистенты',
   overview: 'Обзор',
   assistants: 'Ассистенты',
   askAnything: (name) => `${name}: задайте вопрос`,

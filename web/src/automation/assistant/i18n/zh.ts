@@ -3,7 +3,6 @@ import { chinese } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  settingsTitle: '助手',
   overview: '概览',
   assistants: '助手',
   askAnything: (name) => `向 ${name} 提问`,

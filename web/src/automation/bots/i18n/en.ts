@@ -1,7 +1,6 @@
 // English strings for bots. The other languages must match this type.
 
 export const en = {
-  settingsTitle: 'My bots',
   noAnswer: 'The bot isn’t responding.',
   thinking: 'Thinking…',
   joinFirst: 'Join this chat to use its buttons.',

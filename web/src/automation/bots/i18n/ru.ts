@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  settingsTitle: 'Мои боты',
   noAnswer: 'Бот не отвечает.',
   thinking: 'Думает…',
   joinFirst: 'Вступите в чат, чтобы пользоваться кнопками.',

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  settingsTitle: '我的机器人',
   noAnswer: '机器人没有响应。',
   thinking: '正在思考…',
   joinFirst: '加入此聊天后才能使用按钮。',

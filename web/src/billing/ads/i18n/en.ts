@@ -1,7 +1,6 @@
 import { formatDecimal } from '../../../i18n/locale.ts';
 
 export const en = {
-  settingsTitle: 'My ads',
   price: (price: string) => `${price} per 100 viewers`,
   about: 'Ads appear in large public channels after review. Each viewer counts once.',
   newAd: 'New ad',

@@ -2,7 +2,6 @@ import { formatDecimal } from '../../../i18n/locale.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  settingsTitle: 'Моя реклама',
   price: (price) => `${price} за 100 зрителей`,
   about: 'После проверки реклама появляется в крупных публичных каналах. Каждый зритель учитывается один раз.',
   newAd: 'Создать',

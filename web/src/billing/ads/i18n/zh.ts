@@ -2,7 +2,6 @@ import { formatDecimal } from '../../../i18n/locale.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  settingsTitle: '我的广告',
   price: (price) => `每 100 位浏览者 ${price}`,
   about: '广告经审核后显示在大型公开频道中。每位浏览者只计一次。',
   newAd: '新建广告',

@@ -1,5 +1,4 @@
 export const en = {
-  settingsTitle: 'Premium',
   active: 'You have Premium',
   inactive: 'You don’t have Premium',
   notForSale: 'Premium can’t be purchased in this app.',

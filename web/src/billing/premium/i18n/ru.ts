@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  settingsTitle: 'Premium',
   active: 'У вас есть Premium',
   inactive: 'У вас нет Premium',
   notForSale: 'В этом приложении нельзя купить Premium.',

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  settingsTitle: 'Premium',
   active: '你已拥有 Premium',
   inactive: '你尚未拥有 Premium',
   notForSale: '无法在此应用中购买 Premium。',

@@ -4,10 +4,8 @@ import { formatDecimal } from '../../../i18n/locale.ts';
 import { plural } from '../../../i18n/plural.ts';
 
 export const en = {
-  tabTitle: 'Albums',
   albums: 'Albums',
   allAlbums: 'All albums',
-  newAlbum: 'New album',
   addAlbum: 'Add album',
   noAlbums: 'No albums yet',
   noAlbumsDescription: 'Collect photos in an album, on your own or with other members.',

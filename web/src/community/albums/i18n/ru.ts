@@ -3,10 +3,8 @@ import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  tabTitle: 'Альбомы',
   albums: 'Альбомы',
   allAlbums: 'Все альбомы',
-  newAlbum: 'Новый альбом',
   addAlbum: 'Добавить альбом',
   noAlbums: 'Альбомов пока нет',
   noAlbumsDescription: 'Собирайте фото в альбомы сами или вместе с другими участниками.',

@@ -3,10 +3,8 @@ import { plural } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  tabTitle: '相册',
   albums: '相册',
   allAlbums: '全部相册',
-  newAlbum: '新建相册',
   addAlbum: '添加相册',
   noAlbums: '还没有相册',
   noAlbumsDescription: '创建相册，自己上传或和成员一起上传照片。',

@@ -1,7 +1,7 @@
 // English strings for the feed, discovery and recommendations. The other languages must match this type.
 
 export const en = {
-  streams: { feed: 'Feed', discover: 'Discover', recommended: 'For you' },
+  group: 'Group',
   // Feed
   quiet: 'Your feed is empty',
   quietDescription: 'Posts from your tribes and pages you follow will appear here, unless you mute them.',

@@ -1,7 +1,7 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  streams: { feed: 'Лента', discover: 'Поиск', recommended: 'Для вас' },
+  group: 'Группа',
   quiet: 'В ленте пока пусто',
   quietDescription: 'Здесь появятся записи из ваших племён и подписок, кроме тех, где отключены уведомления.',
   theEnd: 'Больше записей нет.',

@@ -1,7 +1,7 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  streams: { feed: '动态', discover: '发现', recommended: '推荐' },
+  group: '群组',
   quiet: '暂无动态',
   quietDescription: '这里会显示你加入的部落和关注的主页的帖子，已静音的除外。',
   theEnd: '没有更多了。',

@@ -8,8 +8,6 @@ const nth = (n: number) =>
   `${n.toLocaleString('en')}${{ one: 'st', two: 'nd', few: 'rd' }[ordinals.select(n) as string] ?? 'th'}`;
 
 export const en = {
-  tabTitle: 'Events',
-  myEventsTitle: 'My events',
   // Time
   underWay: 'happening now',
   over: 'Ended',
@@ -89,7 +87,6 @@ export const en = {
   isGone: 'Event no longer available',
 
   // Creating and editing
-  newEvent: 'New event',
   editEvent: 'Edit event',
   announce: 'Create event',
   title: 'Title',

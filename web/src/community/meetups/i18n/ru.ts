@@ -3,8 +3,6 @@ import { russian } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  tabTitle: 'Мероприятия',
-  myEventsTitle: 'Мои мероприятия',
   // Time
   underWay: 'уже идёт',
   over: 'Завершено',
@@ -84,7 +82,6 @@ export const ru: Strings = {
   isGone: 'Мероприятие недоступно',
 
   // Creating and editing
-  newEvent: 'Новое мероприятие',
   editEvent: 'Изменить мероприятие',
   announce: 'Создать',
   title: 'Название',

@@ -3,8 +3,6 @@ import { chinese } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  tabTitle: '活动',
-  myEventsTitle: '我的活动',
   // Time
   underWay: '进行中',
   over: '已结束',
@@ -83,7 +81,6 @@ export const zh: Strings = {
   isGone: '活动已删除或不可见',
 
   // Creating and editing
-  newEvent: '新建活动',
   editEvent: '编辑活动',
   announce: '创建活动',
   title: '标题',

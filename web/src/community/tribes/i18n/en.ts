@@ -3,6 +3,7 @@
 import { plural } from '../../../i18n/plural.ts';
 
 export const en = {
+  rules: 'Rules',
   // Tribe list
   found: 'Create a tribe',
   noTribes: 'You haven’t joined any tribes yet.',

@@ -2,6 +2,7 @@ import { russian } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  rules: 'Правила',
   // Tribe list
   found: 'Создать племя',
   noTribes: 'У вас пока нет племён.',

@@ -2,6 +2,7 @@ import { chinese } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
+  rules: '规则',
   // Tribe list
   found: '创建部落',
   noTribes: '你还没有加入部落。',

@@ -6,7 +6,6 @@ const messageCount = plural('en', { one: '# message', other: '# messages' });
 const fileCount = plural('en', { one: '# file', other: '# files' });
 
 export const en = {
-  settingsTitle: 'Encryption',
   // Chats
   encryption: 'End-to-end encryption',
   encryptedFacts: [

@@ -5,7 +5,6 @@ const messageCount = russian('# сообщение', '# сообщения', '# 
 const fileCount = russian('# файл', '# файла', '# файлов');
 
 export const ru: Strings = {
-  settingsTitle: 'Шифрование',
   encryption: 'Сквозное шифрование',
   encryptedFacts: [
     'Сообщения могут прочитать только участники чата',

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  settingsTitle: '加密',
   encryption: '端到端加密',
   encryptedFacts: [
     '只有此聊天的成员能阅读消息',

@@ -1,5 +1,4 @@
 export const en = {
-  importData: 'Import data',
   title: 'Import data',
   checking: 'Checking the file…',
   preview: (date: string) => `Exported: ${date}. The details you choose replace your current ones.`,

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  importData: 'Импорт данных',
   title: 'Импорт данных',
   checking: 'Проверяем файл…',
   preview: (date) => `Дата экспорта: ${date}. Выбранные данные заменят текущие.`,

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  importData: '导入数据',
   title: '导入数据',
   checking: '正在检查文件…',
   preview: (date) => `导出时间：${date}。所选资料将替换当前资料。`,

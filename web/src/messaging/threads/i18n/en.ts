@@ -1,6 +1,7 @@
 // English strings for the thread panels.
 
 export const en = {
+  comments: 'Comments',
   thread: 'Thread',
   root: 'First message',
   showInChat: 'Show in chat',

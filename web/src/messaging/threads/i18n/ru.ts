@@ -3,6 +3,7 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  comments: 'Комментарии',
   thread: 'Обсуждение',
   root: 'Первое сообщение',
   showInChat: 'Показать в чате',

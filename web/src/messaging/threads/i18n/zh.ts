@@ -3,6 +3,7 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
+  comments: '评论',
   thread: '话题',
   root: '首条消息',
   showInChat: '在聊天中查看',

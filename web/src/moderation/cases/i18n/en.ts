@@ -1,7 +1,6 @@
 // English strings for reports and support. The other languages must match this type.
 
 export const en = {
-  helpTitle: 'Help and support',
   kinds: {
     REPORT: 'Report',
     APPEAL: 'Appeal',

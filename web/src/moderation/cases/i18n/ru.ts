@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  helpTitle: 'Помощь и поддержка',
   kinds: {
     REPORT: 'Жалоба',
     APPEAL: 'Апелляция',

@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  helpTitle: '帮助与客服',
   kinds: {
     REPORT: '举报',
     APPEAL: '申诉',
