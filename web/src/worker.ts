@@ -27,7 +27,8 @@ worker.addEventListener('fetch', (event) => {
 });
 
 /** Only locations, imports, exports, encryption, larger calls, code blocks and the developer portal need these files. */
-const rarelyUsed = /\/(h3-js|leaflet|layers|marker|towns|sfu|livekit|portal|import|export|zip|syntax|remux)|\.wasm$/;
+const rarelyUsed =
+  /\/(h3-js|area|home-area|outlines|stays|leaflet|layers|marker|towns|sfu|livekit|passport|portal|import|export|zip|syntax|remux)|\.wasm$/;
 
 /** languageOf returns the language that a file is for, if it is only for one. */
 const languageOf = (path: string) => (path.includes('/hanzi') ? 'zh' : /\/(en|ru|zh)[-.]/.exec(path)?.[1]);
