@@ -214,3 +214,28 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 		return err == nil && strings.Contains(history, "DECLINED")
 	})
 }
+
+func TestDemo_MeetsTheTenantsRequirements(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
+	s := startServer(t, t.TempDir(), "tenants.demo.profile=baba")
+	ctx, cancel := context.WithTimeout(t.Context(), 2*servertest.Timeout)
+	defer cancel()
+	c := townOf(s.Node, 1)
+	var err error
+	c.Script, err = demo.BuiltIn()
+	must(t, err)
+	town, err := demo.Open(ctx, c)
+	must(t, err)
+	over, end := context.WithCancel(ctx)
+	end()
+	town.Run(over)
+
+	list := &pb.ListDialogsResponse{}
+	must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Dialogs.List", &pb.ListDialogsRequest{}, list))
+	if len(list.Dialogs) == 0 {
+		t.Error("ann has no chats")
+	}
+}

@@ -52,8 +52,7 @@ func (t *Town) giveConsent(ctx context.Context, p *Person) error {
 			}
 		}
 		if c.Purpose == "nearby" {
-			adult := &pb.DeclareAgeRequest{BirthDate: "1990-05-31", Country: "US"}
-			if err := t.call(ctx, p.ID, "Ages.Declare", adult, &pb.DeclareAgeResponse{}); err != nil {
+			if err := t.call(ctx, p.ID, "Ages.Declare", adultAge(), &pb.DeclareAgeResponse{}); err != nil {
 				return err
 			}
 		}

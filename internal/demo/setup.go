@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -34,7 +35,7 @@ type chat struct {
 // build creates any missing profiles, conversations and messages. It is idempotent, so it also resumes an
 // interrupted setup.
 func (t *Town) build(ctx context.Context) error {
-	if err := forEachParallel(t.Script.People, func(p *Person) error { return errors.Join(t.createProfile(ctx, p), t.giveConsent(ctx, p)) }); err != nil {
+	if err := forEachParallel(t.Script.People, func(p *Person) error { return t.createAccount(ctx, p) }); err != nil {
 		return err
 	}
 	if err := t.checkEncryption(ctx); err != nil {
@@ -93,6 +94,16 @@ func (t *Town) build(ctx context.Context) error {
 
 // maxRequestID is the server's length limit for request IDs.
 const maxRequestID = 64
+
+func (t *Town) createAccount(ctx context.Context, p *Person) error {
+	if err := t.meetRequirements(ctx, t.people[p.ID]); err != nil {
+		return err
+	}
+	if err := t.createProfile(ctx, p); err != nil {
+		return err
+	}
+	return t.giveConsent(ctx, p)
+}
 
 // createProfile creates a person's profile, unless they have one.
 func (t *Town) createProfile(ctx context.Context, p *Person) error {
@@ -298,7 +309,8 @@ func (t *Town) setUpDialogs(ctx context.Context, c *chat) error {
 	return forEachParallel(actions, func(d action) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })
 }
 
-// forEachParallel calls do for all items concurrently and waits for all calls.
+// forEachParallel calls do for all items concurrently and waits for all calls. It returns the first item's error,
+// because the others usually have the same cause.
 func forEachParallel[T any](items []T, do func(T) error) error {
 	errs := make([]error, len(items))
 	var all sync.WaitGroup
@@ -306,5 +318,5 @@ func forEachParallel[T any](items []T, do func(T) error) error {
 		all.Go(func() { errs[i] = do(item) })
 	}
 	all.Wait()
-	return errors.Join(errs...)
+	return cmp.Or(errs...)
 }

@@ -98,6 +98,9 @@ func (t *Town) createTribe(ctx context.Context, c *chat) error {
 		c.id, err = t.find(ctx, founder, c.Name) // Created over a day ago, so the stored reply has expired.
 		return err
 	}
+	if refused != nil && refused.Reason == "tribes_disabled" {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
