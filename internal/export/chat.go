@@ -301,12 +301,17 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 	return w.say("The text of this message is not available to you.")
 }
 
-// callResult returns a call's duration in minutes and seconds, or says that it was not answered.
+// callResult returns a call's duration in minutes and seconds, or says why it did not begin.
 func (w *writer) callResult(c *pb.CallRecord) string {
-	if c.GetOutcome() != pb.CallRecord_COMPLETED && c.GetOutcome() != pb.CallRecord_FAILED {
-		return w.say("Not answered")
+	switch c.GetOutcome() {
+	case pb.CallRecord_COMPLETED, pb.CallRecord_FAILED:
+		return fmt.Sprintf("%d:%02d", c.DurationSeconds/60, c.DurationSeconds%60)
+	case pb.CallRecord_CANCELED:
+		return w.say("Canceled")
+	case pb.CallRecord_DECLINED:
+		return w.say("Declined")
 	}
-	return fmt.Sprintf("%d:%02d", c.DurationSeconds/60, c.DurationSeconds%60)
+	return w.say("Not answered")
 }
 
 // receiptAmount returns the amount of a receipt, which is negative for a refund, or "" if it has none.
