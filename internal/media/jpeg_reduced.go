@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxReducedBytes limits the files for reducedDecoder, which cannot yield its core. The largest takes about 0.3 s.
+	// maxReducedBytes limits the files that are decoded at a reduced size, because that decoder cannot yield its core.
 	maxReducedBytes = 24 << 20
 	// maxReduction is the largest factor by which the inverse DCT can shrink an image.
 	maxReduction = 8
