@@ -17,6 +17,6 @@ test('every module asks for the strings of a directory that has some', () => {
     eager: true,
   });
   const directories = Object.values(sources).flatMap((source) => /= stringsOf<.*>\('(.*)'\)/.exec(source)?.[1] ?? []);
-  expect(directories.length).toBeGreaterThan(40);
+  expect(directories).toEqual(expect.arrayContaining(['', 'users/people', 'chats/groups']));
   expect(directories.filter((directory) => !Object.keys(stringsOf(directory)).length)).toEqual([]);
 });

@@ -17,7 +17,7 @@ import { ActionBar } from './action-bar.tsx';
 import { availableActions } from './actions.ts';
 import { isClaimedByOther, useClaimedCase } from './claim.ts';
 import { CaseHistory } from './history.tsx';
-import { actorName, caseTitle } from './labels.tsx';
+import { actorName, caseTitle } from './case-labels.tsx';
 import { panels } from './panels.ts';
 import { strings } from './strings.ts';
 

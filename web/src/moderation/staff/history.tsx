@@ -11,7 +11,7 @@ import { strings as common } from '../cases/strings.ts';
 import { t } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { useShortcuts } from './keys.tsx';
-import { actorName } from './labels.tsx';
+import { actorName } from './case-labels.tsx';
 import { outcomes } from './outcomes.ts';
 import { strings } from './strings.ts';
 

@@ -14,7 +14,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { isClaimedByOther } from './claim.ts';
 import { showShortcuts, useShortcuts } from './keys.tsx';
-import { caseTitle, Deadline } from './labels.tsx';
+import { caseTitle, Deadline } from './case-labels.tsx';
 import { strings } from './strings.ts';
 import { usePolling, pollInterval } from '../../store/query.ts';
 
