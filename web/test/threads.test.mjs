@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
 import { createsGroup, fillsGroupForm, twoUsers } from './encryption-actions.mjs';
 import { until } from './fixture.mjs';
+import { upload } from './samples.mjs';
 
 /** threadOf returns the parts of the open thread's panel. */
 function threadOf({ page }, name = 'Thread') {
@@ -108,10 +109,11 @@ browserTest('a thread has typing, polls, slow mode and shared media, and opens o
   await bob.call('Polls.Vote', { conversation_id: id, request_id: 'vote', seq, options: [2] });
   await thread.panel.getByText('2 votes').waitFor();
 
-  await bob.says(id, 'The menu: https://example.com/menu');
+  const media = await upload(bob, { name: 'menu.txt', buffer: Buffer.from('Noodles') });
+  await bob.call('Messages.Send', { conversation_id: id, content: { file: { media, name: 'menu.txt' } } });
   await thread.panel.getByRole('link', { name: 'Shared media' }).click();
-  await ann.page.getByRole('button', { name: 'Links' }).click();
-  await ann.page.getByRole('link', { name: /example\.com/ }).waitFor();
+  await ann.page.getByRole('button', { name: 'Files', exact: true }).click();
+  await ann.page.getByRole('region', { name: 'Shared media' }).getByText('menu.txt').waitFor();
   await ann.page.goBack();
 
   await bob.call('Groups.Change', { conversation_id: club, slow_mode_seconds: 3600 });

@@ -16,7 +16,7 @@ groupPhotos.add((conversation_id, file) => (
 banners.add(() => hasPlayed.value && <Lazy load={() => import('./player-bar.tsx')} name="PlayerBar" quiet />);
 
 chatPanels.add((at) => {
-  const dialog = at.files && dialogWithPanels(at.conversation);
+  const dialog = at.files && !at.thread && dialogWithPanels(at.conversation);
   return (
     dialog &&
     dialog.side !== 'ASKED' && (
