@@ -40,9 +40,7 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 		return nil, err
 	}
 	all := validGrants(tx)
-	i := slices.IndexFunc(all, func(old *pb.Grant) bool {
-		return old.Assistant == g.Assistant && old.Scope == g.Scope && old.ConversationId == g.ConversationId && old.Once == g.Once
-	})
+	i := slices.IndexFunc(all, func(old *pb.Grant) bool { return replaces(g, old) })
 	switch {
 	case i < 0 && len(all) >= maxGrants:
 		return nil, errTooManyGrants.With(maxGrants)
@@ -129,6 +127,11 @@ func checkGrant(v *entity.View, _ *pb.CheckGrantRequest) (*pb.CheckGrantResponse
 		return nil, err
 	}
 	return &pb.CheckGrantResponse{}, conversation.RequireUnencrypted(v)
+}
+
+// replaces reports whether creating the grant g deletes old.
+func replaces(g, old *pb.Grant) bool {
+	return old.Assistant == g.Assistant && old.Scope == g.Scope && old.ConversationId == g.ConversationId && old.Once == g.Once
 }
 
 // covers reports whether g allows everything that old allows. Both must have the same scope.

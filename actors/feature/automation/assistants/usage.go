@@ -189,6 +189,9 @@ func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutco
 		use.Ending = pb.Generated_WITHDRAWN
 	}
 	uses.Put(tx, key, use)
+	if !use.ByApi && isServerFailure(use.Ending) { // An API client could provoke failures without limit.
+		refund(tx, q)
+	}
 	leads, _ := kept.Get(tx, keptKey(q))
 	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improvePurpose.Name).At <= use.At &&
 		(use.ByApi || leads.GetUse() == req.Use) {
@@ -197,6 +200,26 @@ func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutco
 		})
 	}
 	return &pb.RecordOutcomeResponse{}, nil
+}
+
+func isServerFailure(ending pb.Generated_Ending) bool {
+	return ending == pb.Generated_FAILED || ending == pb.Generated_SILENT || ending == pb.Generated_UNREVIEWED
+}
+
+// refund returns a question's share of the quota and its single-use grants, so that the user can ask again. The grants
+// keep their expiry.
+func refund(tx *entity.Tx, q *pb.OpenQuestion) {
+	if count, ok := questionCounts.Get(tx); ok && dailyQuota(tx) > 0 {
+		questionCounts.Put(tx, &pb.QuestionQuota{CountsUntil: dailyQuota(tx).UseMany(tx.Now(), count.CountsUntil, -1)})
+	}
+	for _, g := range q.Grants {
+		current := validGrants(tx)
+		isReplaced := slices.ContainsFunc(current, func(other *pb.Grant) bool { return replaces(other, g) })
+		if g.Once && g.Until > tx.Now().UnixMilli() && !isReplaced && len(current) < maxGrants {
+			grants.Put(tx, pb.GrantKey{Number: g.Id}, proto.CloneOf(g))
+			tx.EmitAnonymous(&pb.GrantsChanged{})
+		}
+	}
 }
 
 func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTextsResponse, error) {
