@@ -101,6 +101,8 @@ const (
 	PostNotice_ASKED_TO_JOIN     PostNotice_Why = 32 // The tribe has a join request for the user to review.
 	PostNotice_REPORTED          PostNotice_Why = 33 // The tribe has a report for the user to review.
 	PostNotice_DISSOLVED         PostNotice_Why = 34 // The tribe was dissolved, and may still be in its grace period.
+	PostNotice_JOIN_APPROVED     PostNotice_Why = 35 // The user's request to join the tribe was approved.
+	PostNotice_JOIN_DECLINED     PostNotice_Why = 36 // The user's request to join the tribe was declined. It is not pushed.
 )
 
 // Enum value maps for PostNotice_Why.
@@ -120,6 +122,8 @@ var (
 		32: "ASKED_TO_JOIN",
 		33: "REPORTED",
 		34: "DISSOLVED",
+		35: "JOIN_APPROVED",
+		36: "JOIN_DECLINED",
 	}
 	PostNotice_Why_value = map[string]int32{
 		"WHY_UNSPECIFIED":      0,
@@ -136,6 +140,8 @@ var (
 		"ASKED_TO_JOIN":        32,
 		"REPORTED":             33,
 		"DISSOLVED":            34,
+		"JOIN_APPROVED":        35,
+		"JOIN_DECLINED":        36,
 	}
 )
 
@@ -360,9 +366,10 @@ type NotifyOfPostRequest struct {
 	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	Date           uint32                 `protobuf:"varint,5,opt,name=date,proto3" json:"date,omitempty"`
 	Comment        uint64                 `protobuf:"varint,6,opt,name=comment,proto3" json:"comment,omitempty"`
-	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`         // Withdraws the cause, because it was deleted or no longer applies.
-	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                        // The ID of the user who caused the notice. Defaults to the caller.
-	InChat         bool                   `protobuf:"varint,9,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"` // See PostNotice.in_chat.
+	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`                // Withdraws the cause, because it was deleted or no longer applies.
+	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                               // The ID of the user who caused the notice. Defaults to the caller.
+	InChat         bool                   `protobuf:"varint,9,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"`        // See PostNotice.in_chat.
+	StartsAt       int64                  `protobuf:"varint,10,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // See PostNotice.starts_at.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -458,6 +465,13 @@ func (x *NotifyOfPostRequest) GetInChat() bool {
 		return x.InChat
 	}
 	return false
+}
+
+func (x *NotifyOfPostRequest) GetStartsAt() int64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
 }
 
 type NotifyOfPostResponse struct {
@@ -946,6 +960,8 @@ type PostNotice struct {
 	// Whether the notice is about a thread of a group or channel. `conversation_id` is then that chat, `seq` is the
 	// thread's root, and COMMENTED means that a thread that the user follows has unread replies.
 	InChat bool `protobuf:"varint,11,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"`
+	// When a canceled meetup would have started, in Unix milliseconds. Set only if its post was deleted.
+	StartsAt int64 `protobuf:"varint,12,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"`
 	// `causes` and `alert_at` are internal, and are never sent to clients.
 	Causes        []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
 	AlertAt       int64               `protobuf:"varint,10,opt,name=alert_at,json=alertAt,proto3" json:"alert_at,omitempty"` // The time of the latest or next scheduled alert, in Unix milliseconds.
@@ -1044,6 +1060,13 @@ func (x *PostNotice) GetInChat() bool {
 		return x.InChat
 	}
 	return false
+}
+
+func (x *PostNotice) GetStartsAt() int64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
 }
 
 func (x *PostNotice) GetCauses() []*PostNotice_Cause {
@@ -1272,7 +1295,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x03seq\x18\x03 \x01(\x04B\x04\xc0\xb5\x18\x03R\x03seq\x12\x1a\n" +
 	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x1a\n" +
-	"\x18MarkActivitySeenResponse\"\x89\x02\n" +
+	"\x18MarkActivitySeenResponse\"\xa6\x02\n" +
 	"\x13NotifyOfPostRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -1282,7 +1305,9 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\acomment\x18\x06 \x01(\x04R\acomment\x12\x1c\n" +
 	"\twithdrawn\x18\a \x01(\bR\twithdrawn\x12\x0e\n" +
 	"\x02by\x18\b \x01(\tR\x02by\x12\x17\n" +
-	"\ain_chat\x18\t \x01(\bR\x06inChat\"\x16\n" +
+	"\ain_chat\x18\t \x01(\bR\x06inChat\x12\x1b\n" +
+	"\tstarts_at\x18\n" +
+	" \x01(\x03R\bstartsAt\"\x16\n" +
 	"\x14NotifyOfPostResponse\"\x1a\n" +
 	"\x18ListPersonNoticesRequest\"L\n" +
 	"\x19ListPersonNoticesResponse\x12/\n" +
@@ -1315,7 +1340,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x0eCONTACT_JOINED\x10\x06:v\x9a\xb5\x18r\b\xb8\x06\x1a4to notify you of new friends, followers and contacts*\x0fpeople/activity0\x01@\x01J\x02\a\x03R\x04kindR\x04userX\x01b\factivity_ttlr\x02at\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xb4\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xf7\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -1326,7 +1351,8 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x04date\x18\x06 \x01(\rR\x04date\x12\x18\n" +
 	"\acomment\x18\a \x01(\x04R\acomment\x12\x1c\n" +
 	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x12\x17\n" +
-	"\ain_chat\x18\v \x01(\bR\x06inChat\x127\n" +
+	"\ain_chat\x18\v \x01(\bR\x06inChat\x12\x1b\n" +
+	"\tstarts_at\x18\f \x01(\x03R\bstartsAt\x127\n" +
 	"\x06causes\x18\t \x03(\v2\x19.kith.v1.PostNotice.CauseB\x04\xb0\xb5\x18\x01R\x06causes\x12\x1f\n" +
 	"\balert_at\x18\n" +
 	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aalertAt\x1ap\n" +
@@ -1334,7 +1360,7 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x03why\x18\x01 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
-	"\x04mark\x18\x04 \x01(\rR\x04mark\"\xf6\x01\n" +
+	"\x04mark\x18\x04 \x01(\rR\x04mark\"\x9c\x02\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
@@ -1351,7 +1377,9 @@ const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\x11REMOVAL_REQUESTED\x10\x11\x12\x11\n" +
 	"\rASKED_TO_JOIN\x10 \x12\f\n" +
 	"\bREPORTED\x10!\x12\r\n" +
-	"\tDISSOLVED\x10\"\"\x04\b\x10\x10\x10:n\x9a\xb5\x18j\b\x84\x03\x1a%to notify you of replies and mentions*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xa9\x02\n" +
+	"\tDISSOLVED\x10\"\x12\x11\n" +
+	"\rJOIN_APPROVED\x10#\x12\x11\n" +
+	"\rJOIN_DECLINED\x10$\"\x04\b\x10\x10\x10:n\x9a\xb5\x18j\b\x84\x03\x1a%to notify you of replies and mentions*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xa9\x02\n" +
 	"\fUnseenAlerts\x123\n" +
 	"\x06alerts\x18\x01 \x03(\v2\x1b.kith.v1.UnseenAlerts.AlertR\x06alerts\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x1a\x91\x01\n" +

@@ -3403,7 +3403,7 @@ type PushNotice struct {
 	Alert          PushNotice_SecurityAlert `protobuf:"varint,16,opt,name=alert,proto3,enum=kith.v1.PushNotice_SecurityAlert" json:"alert,omitempty"`
 	Person         PersonNotice_Kind        `protobuf:"varint,17,opt,name=person,proto3,enum=kith.v1.PersonNotice_Kind" json:"person,omitempty"` // If set, the seqs are those of the person notices of this kind.
 	Ring           *PushRing                `protobuf:"bytes,18,opt,name=ring,proto3" json:"ring,omitempty"`                                     // If set, the notice is for the conversation's latest call.
-	HandedTo       uint32                   `protobuf:"fixed32,19,opt,name=handed_to,json=handedTo,proto3" json:"handed_to,omitempty"`           // If `shown` was recorded for a PushHandoff, the `run` of the service that took it.
+	HandedTo       uint32                   `protobuf:"fixed32,19,opt,name=handed_to,json=handedTo,proto3" json:"handed_to,omitempty"`           // The `run` of the service that last queued the notice, or took it as a PushHandoff.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

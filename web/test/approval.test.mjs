@@ -19,6 +19,13 @@ browserTest('an invitation lets a user join without approval only if a moderator
   await button(eve, 'Request to join').waitFor();
   assert.equal(await button(eve, 'Join').count(), 0);
 
+  await eve.call('Groups.AskToJoin', { conversation_id });
+  await ann.call('Groups.Decide', { conversation_id, user_id: eve.id });
+  await eve.page.getByText('Your request was declined.').waitFor();
+  assert.equal(await button(eve, 'Request to join').count(), 0);
+  await eve.page.evaluate(() => location.assign('#/t/activity'));
+  await eve.page.getByRole('link', { name: /Your request to join was declined.*Club of/ }).click();
+
   await ann.call('Groups.Invite', { request_id: 'eve', conversation_id, user_ids: [eve.id] });
   await button(eve, 'Join').click();
   await eve.isIn(conversation_id);

@@ -122,7 +122,7 @@ browserTest(
     await goes(cat, '#/t/activity');
     await cat.page.getByRole('link', { name: /You got a spot.*Dawn swim/ }).waitFor();
     await ann.call('Messages.Revoke', { conversation_id, seq });
-    await cat.page.getByRole('link', { name: /Event canceled.*no longer available/ }).click();
+    await cat.page.getByRole('link', { name: /Event canceled.*\d:\d\d/ }).click();
     await cat.page.getByRole('heading', { name: 'No upcoming events' }).waitFor();
   },
 );

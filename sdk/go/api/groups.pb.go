@@ -328,6 +328,8 @@ type GetGroupResponse struct {
 	NeedsApproval bool `protobuf:"varint,18,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"`
 	// Whether the caller has a pending join request.
 	Requested bool `protobuf:"varint,19,opt,name=requested,proto3" json:"requested,omitempty"`
+	// If the caller's join request was declined recently, when they can ask again, in Unix milliseconds.
+	DeclinedUntil int64 `protobuf:"varint,51,opt,name=declined_until,json=declinedUntil,proto3" json:"declined_until,omitempty"`
 	// How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
 	// means that originals are not kept. Clients should disclose this to members.
 	OriginalsKeptMs int64 `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
@@ -530,6 +532,13 @@ func (x *GetGroupResponse) GetRequested() bool {
 		return x.Requested
 	}
 	return false
+}
+
+func (x *GetGroupResponse) GetDeclinedUntil() int64 {
+	if x != nil {
+		return x.DeclinedUntil
+	}
+	return 0
 }
 
 func (x *GetGroupResponse) GetOriginalsKeptMs() int64 {
@@ -3632,7 +3641,7 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xc8\b\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xef\b\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3659,7 +3668,8 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\x02me\x18\x10 \x01(\v2\x18.kith.api.v1.GroupMemberR\x02me\x12\x1a\n" +
 	"\brequests\x18\x11 \x01(\rR\brequests\x12%\n" +
 	"\x0eneeds_approval\x18\x12 \x01(\bR\rneedsApproval\x12\x1c\n" +
-	"\trequested\x18\x13 \x01(\bR\trequested\x12*\n" +
+	"\trequested\x18\x13 \x01(\bR\trequested\x12%\n" +
+	"\x0edeclined_until\x183 \x01(\x03R\rdeclinedUntil\x12*\n" +
 	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMs\x12\x19\n" +
 	"\btribe_id\x18\x15 \x01(\x04R\atribeId\x12*\n" +
 	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\x12\x1c\n" +

@@ -120,6 +120,10 @@ const (
 	PostNotice_REPORTED PostNotice_Why = 33
 	// The tribe was dissolved, and may still be in its grace period.
 	PostNotice_DISSOLVED PostNotice_Why = 34
+	// The user's request to join the tribe was approved.
+	PostNotice_JOIN_APPROVED PostNotice_Why = 35
+	// The user's request to join the tribe was declined. It is not pushed.
+	PostNotice_JOIN_DECLINED PostNotice_Why = 36
 )
 
 // Enum value maps for PostNotice_Why.
@@ -139,6 +143,8 @@ var (
 		32: "ASKED_TO_JOIN",
 		33: "REPORTED",
 		34: "DISSOLVED",
+		35: "JOIN_APPROVED",
+		36: "JOIN_DECLINED",
 	}
 	PostNotice_Why_value = map[string]int32{
 		"WHY_UNSPECIFIED":      0,
@@ -155,6 +161,8 @@ var (
 		"ASKED_TO_JOIN":        32,
 		"REPORTED":             33,
 		"DISSOLVED":            34,
+		"JOIN_APPROVED":        35,
+		"JOIN_DECLINED":        36,
 	}
 )
 
@@ -750,6 +758,8 @@ type PostNotice struct {
 	// Whether the notice is about a thread of a group or channel. `conversation_id` is then that chat, `seq` is the
 	// thread's root, and COMMENTED means that a thread that the user follows has unread replies.
 	InChat bool `protobuf:"varint,11,opt,name=in_chat,json=inChat,proto3" json:"in_chat,omitempty"`
+	// When a canceled meetup would have started, in Unix milliseconds. Set only if its post was deleted.
+	StartsAt int64 `protobuf:"varint,12,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"`
 	// `causes` and `alert_at` are internal, and are never sent to clients.
 	Causes []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
 	// The time of the latest or next scheduled alert, in Unix milliseconds.
@@ -849,6 +859,13 @@ func (x *PostNotice) GetInChat() bool {
 		return x.InChat
 	}
 	return false
+}
+
+func (x *PostNotice) GetStartsAt() int64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
 }
 
 func (x *PostNotice) GetCauses() []*PostNotice_Cause {
@@ -978,7 +995,7 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x0eCONTACT_JOINED\x10\x06\"Z\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12/\n" +
-	"\x06notice\x18\x02 \x01(\v2\x17.kith.api.v1.PostNoticeR\x06notice\"\xbe\x05\n" +
+	"\x06notice\x18\x02 \x01(\v2\x17.kith.api.v1.PostNoticeR\x06notice\"\x81\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -989,7 +1006,8 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x04date\x18\x06 \x01(\rR\x04date\x12\x18\n" +
 	"\acomment\x18\a \x01(\x04R\acomment\x12\x1c\n" +
 	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x12\x17\n" +
-	"\ain_chat\x18\v \x01(\bR\x06inChat\x125\n" +
+	"\ain_chat\x18\v \x01(\bR\x06inChat\x12\x1b\n" +
+	"\tstarts_at\x18\f \x01(\x03R\bstartsAt\x125\n" +
 	"\x06causes\x18\t \x03(\v2\x1d.kith.api.v1.PostNotice.CauseR\x06causes\x12\x19\n" +
 	"\balert_at\x18\n" +
 	" \x01(\x03R\aalertAt\x1at\n" +
@@ -997,7 +1015,7 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x03why\x18\x01 \x01(\x0e2\x1b.kith.api.v1.PostNotice.WhyR\x03why\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
-	"\x04mark\x18\x04 \x01(\rR\x04mark\"\xf0\x01\n" +
+	"\x04mark\x18\x04 \x01(\rR\x04mark\"\x96\x02\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
@@ -1014,7 +1032,9 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\x11REMOVAL_REQUESTED\x10\x11\x12\x11\n" +
 	"\rASKED_TO_JOIN\x10 \x12\f\n" +
 	"\bREPORTED\x10!\x12\r\n" +
-	"\tDISSOLVED\x10\"2\xf7\x02\n" +
+	"\tDISSOLVED\x10\"\x12\x11\n" +
+	"\rJOIN_APPROVED\x10#\x12\x11\n" +
+	"\rJOIN_DECLINED\x10$2\xf7\x02\n" +
 	"\aNotices\x12H\n" +
 	"\x04List\x12\x1c.kith.api.v1.ActivityRequest\x1a\x1d.kith.api.v1.ActivityResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\bMarkSeen\x12$.kith.api.v1.MarkActivitySeenRequest\x1a%.kith.api.v1.MarkActivitySeenResponse\x12`\n" +

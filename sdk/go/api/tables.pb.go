@@ -2199,6 +2199,7 @@ var TypingType = Method[TypeRequest, TypeResponse]{MethodInfo{Name: "Typing.Type
 //   - "staff.set", "staff.remove", "key.create", "key.revoke": a user's roles or a server key change.
 //   - "invitation.create", "invitation.revoke": an operator changes a one-time invitation.
 //   - "bot.create", "bot.token", "bot.payments", "bot.delete": an operator changes a bot.
+//   - "campaign.*": an operator creates, pauses, resumes or deletes an ad campaign, or adds to its audience.
 //   - "user.token": an operator runs `kith token`, or a command with `--as`.
 //   - Other "user.*", "conversation.*", "activity.watch": an operator exports, erases or marks a user, or views
 //     or changes data in the console or with `kith user`.

@@ -2267,6 +2267,7 @@ export interface Methods {
    * - "staff.set", "staff.remove", "key.create", "key.revoke": a user's roles or a server key change.
    * - "invitation.create", "invitation.revoke": an operator changes a one-time invitation.
    * - "bot.create", "bot.token", "bot.payments", "bot.delete": an operator changes a bot.
+   * - "campaign.*": an operator creates, pauses, resumes or deletes an ad campaign, or adds to its audience.
    * - "user.token": an operator runs `kith token`, or a command with `--as`.
    * - Other "user.*", "conversation.*", "activity.watch": an operator exports, erases or marks a user, or views
    * or changes data in the console or with `kith user`.
@@ -7127,6 +7128,8 @@ export interface GetGroupResponse {
   needs_approval?: boolean;
   /** Whether the caller has a pending join request. */
   requested?: boolean;
+  /** If the caller's join request was declined recently, when they can ask again, in Unix milliseconds. */
+  declined_until?: number;
   /**
    * How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
    * means that originals are not kept. Clients should disclose this to members.
@@ -8528,7 +8531,11 @@ export type PostNoticeWhy =
   /** The tribe has a report for the user to review. */
   | 'REPORTED'
   /** The tribe was dissolved, and may still be in its grace period. */
-  | 'DISSOLVED';
+  | 'DISSOLVED'
+  /** The user's request to join the tribe was approved. */
+  | 'JOIN_APPROVED'
+  /** The user's request to join the tribe was declined. It is not pushed. */
+  | 'JOIN_DECLINED';
 
 /** A Cause is one of the actions that a notice aggregates. */
 export interface PostNoticeCause {
@@ -8565,6 +8572,8 @@ export interface PostNotice {
    * thread's root, and COMMENTED means that a thread that the user follows has unread replies.
    */
   in_chat?: boolean;
+  /** When a canceled meetup would have started, in Unix milliseconds. Set only if its post was deleted. */
+  starts_at?: number;
   /** `causes` and `alert_at` are internal, and are never sent to clients. */
   causes?: PostNoticeCause[];
   /** The time of the latest or next scheduled alert, in Unix milliseconds. */

@@ -227,6 +227,9 @@ func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupRespons
 		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule,
 		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)), Encrypted: info.Encrypted,
 	}
+	if request := requestOf(v, v.Caller().User); request.GetDeclined() {
+		resp.DeclinedUntil = request.Until
+	}
 	if info.Type != pb.Conversation_TRIBE { // A tribe shows non-members its description instead.
 		resp.Announcement = info.Announcement
 	}

@@ -223,14 +223,26 @@ func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequ
 		return nil, errClosedToNewMembers
 	}
 	if req.Approve {
-		return &pb.DecideJoinRequestResponse{}, admit(tx, joinMethod{pb.Admission_APPROVED, row.Link}, req.UserId)
+		if err := admit(tx, joinMethod{pb.Admission_APPROVED, row.Link}, req.UserId); err != nil {
+			return nil, err
+		}
+		notifyApplicant(tx, req.UserId, pb.PostNotice_JOIN_APPROVED)
+		return &pb.DecideJoinRequestResponse{}, nil
 	}
 	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_REQUEST_DECLINED, UserId: req.UserId})
 	endRequestsOf(tx, req.UserId)
 	if open, all := countRequests(tx, maxRequests); all-open < maxRequests {
 		applicants.Put(tx, applicantKey(tx, req.UserId), &pb.Applicant{UserId: req.UserId, Declined: true, Until: tx.Now().Add(declinedWait).UnixMilli()})
 	}
+	notifyApplicant(tx, req.UserId, pb.PostNotice_JOIN_DECLINED)
 	return &pb.DecideJoinRequestResponse{}, nil
+}
+
+// notifyApplicant adds the outcome of a join request to the user's activity list, which covers only tribes.
+func notifyApplicant(tx *entity.Tx, userID string, outcome pb.PostNotice_Why) {
+	if conversation.Of(tx).Type == pb.Conversation_TRIBE {
+		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: userID, Why: outcome})
+	}
 }
 
 // endRequests deletes a batch of join requests if the conversation can no longer be joined.

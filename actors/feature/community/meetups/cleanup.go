@@ -171,7 +171,13 @@ func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsRespons
 		if !d.isOver(tx) && mayCome(d.answerOf(tx, key.Member).GetState()) && id != "" && (key.Member != g.Organiser || id != tx.Caller().User) {
 			// Using date 1 merges all dates into one notice. Canceled dates are included, because their
 			// notices may not have been sent yet.
-			g.on(1).notify(tx, id, pb.PostNotice_CANCELLED)
+			conversation.Notify(tx, &pb.NotifyOfPostRequest{
+				UserId:   id,
+				Seq:      g.seq,
+				Date:     1,
+				Why:      pb.PostNotice_CANCELLED,
+				StartsAt: d.StartsAt,
+			})
 		}
 		d.withdraw(tx, key.Member)
 	}

@@ -44,7 +44,14 @@ const (
 )
 
 func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
-	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why, InChat: req.InChat}
+	row := &pb.PostNotice{
+		ConversationId: req.ConversationId,
+		Seq:            req.Seq,
+		Date:           req.Date,
+		Why:            req.Why,
+		InChat:         req.InChat,
+		StartsAt:       req.StartsAt,
+	}
 	key := user.NoticeKey(row)
 	old, _ := user.PostNotices.Get(tx, key)
 	by := cmp.Or(req.By, tx.Caller().User)

@@ -108,6 +108,7 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice, since int64) string {
 		pb.PostNotice_IN_AN_HOUR:           "Event starts in an hour",
 		pb.PostNotice_REMOVAL_REQUESTED:    "Photo removal request",
 		pb.PostNotice_ASKED_TO_JOIN:        "New join request",
+		pb.PostNotice_JOIN_APPROVED:        "Your request to join was approved",
 		pb.PostNotice_REPORTED:             "New report to review",
 		pb.PostNotice_DISSOLVED:            "One of your tribes was deleted",
 	}[why]

@@ -5198,6 +5198,8 @@ extension API {
         public var needsApproval: Bool
         /// Whether the caller has a pending join request.
         public var requested: Bool
+        /// If the caller's join request was declined recently, when they can ask again, in Unix milliseconds.
+        public var declinedUntil: Int64
         /// How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
         /// means that originals are not kept. Clients should disclose this to members.
         public var originalsKeptMs: Int64
@@ -5215,7 +5217,7 @@ extension API {
         /// Set only for the tenant. Users find the owner with Members.
         public var ownerId: String
 
-        public init(conversationId: UInt64 = 0, name: String = "", photo: String = "", announcement: String = "", members: Int = 0, permissions: Permissions? = nil, historyHidden: Bool = false, joinRule: JoinRule = .unspecified, createdAt: Int64 = 0, role: Role = .unspecified, type: ConversationType = .unspecified, signatures: Bool = false, comments: Bool = false, large: Bool = false, username: String = "", protected: Bool = false, rights: [RightKind] = [], roles: [CustomRole] = [], me: GroupMember? = nil, requests: Int = 0, needsApproval: Bool = false, requested: Bool = false, originalsKeptMs: Int64 = 0, tribeId: UInt64 = 0, slowModeSeconds: Int = 0, encrypted: Bool = false, details: ChatDetails? = nil, maxMembers: Int = 0, imported: Bool = false, ownerId: String = "") {
+        public init(conversationId: UInt64 = 0, name: String = "", photo: String = "", announcement: String = "", members: Int = 0, permissions: Permissions? = nil, historyHidden: Bool = false, joinRule: JoinRule = .unspecified, createdAt: Int64 = 0, role: Role = .unspecified, type: ConversationType = .unspecified, signatures: Bool = false, comments: Bool = false, large: Bool = false, username: String = "", protected: Bool = false, rights: [RightKind] = [], roles: [CustomRole] = [], me: GroupMember? = nil, requests: Int = 0, needsApproval: Bool = false, requested: Bool = false, declinedUntil: Int64 = 0, originalsKeptMs: Int64 = 0, tribeId: UInt64 = 0, slowModeSeconds: Int = 0, encrypted: Bool = false, details: ChatDetails? = nil, maxMembers: Int = 0, imported: Bool = false, ownerId: String = "") {
             self.conversationId = conversationId
             self.name = name
             self.photo = photo
@@ -5238,6 +5240,7 @@ extension API {
             self.requests = requests
             self.needsApproval = needsApproval
             self.requested = requested
+            self.declinedUntil = declinedUntil
             self.originalsKeptMs = originalsKeptMs
             self.tribeId = tribeId
             self.slowModeSeconds = slowModeSeconds
@@ -5272,6 +5275,7 @@ extension API {
             self.requests = try json.decode("requests", 0)
             self.needsApproval = try json.decode("needs_approval", false)
             self.requested = try json.decode("requested", false)
+            self.declinedUntil = try json.decode("declined_until", 0)
             self.originalsKeptMs = try json.decode("originals_kept_ms", 0)
             self.tribeId = try json.decode("tribe_id", 0)
             self.slowModeSeconds = try json.decode("slow_mode_seconds", 0)
@@ -5306,6 +5310,7 @@ extension API {
             try json.encode("requests", self.requests, unless: 0)
             try json.encode("needs_approval", self.needsApproval, unless: false)
             try json.encode("requested", self.requested, unless: false)
+            try json.encode("declined_until", self.declinedUntil, unless: 0)
             try json.encode("originals_kept_ms", self.originalsKeptMs, unless: 0)
             try json.encode("tribe_id", self.tribeId, unless: 0)
             try json.encode("slow_mode_seconds", self.slowModeSeconds, unless: 0)
@@ -12527,7 +12532,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "fa1caa651802433d"
+    static let schemaVersion = "81dddccc1a077eb2"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

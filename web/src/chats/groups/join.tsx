@@ -175,7 +175,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
 
 /** JoinRequestForm sends or cancels a request to join a chat that requires approval. */
 function JoinRequestForm({
-  group: { conversation_id = 0, type, requested },
+  group: { conversation_id = 0, type, requested, declined_until },
   link,
   done,
 }: {
@@ -204,6 +204,12 @@ function JoinRequestForm({
         )
     ).then(done, done);
   };
+  if (declined_until)
+    return (
+      <p class="small soft" role="status">
+        {strings.requestDeclined(formatFutureTime(declined_until))}
+      </p>
+    );
   return (
     <form class="action-group" onSubmit={send}>
       {question.value && !requested && <p dir="auto">{question.value}</p>}

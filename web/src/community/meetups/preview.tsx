@@ -25,7 +25,7 @@ const useMeetup = (conversation_id: number, seq: number, date?: number) =>
  * post is unavailable.
  */
 export function MeetupNotice({ notice, title }: { notice: PostNotice; title: string }) {
-  const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
+  const { conversation_id = 0, seq = 0, date, at = 0, starts_at, unread } = notice;
   const g = useMeetup(conversation_id, seq, date);
   const seen = () => {
     if (g === null && unread) void activity.mutate('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
@@ -45,7 +45,7 @@ export function MeetupNotice({ notice, title }: { notice: PostNotice; title: str
           {g
             ? joinWithDots(g.title, formatStart(g.starts_at!))
             : g === null
-              ? joinWithDots(dialog(conversation_id)?.info?.name, strings.isGone)
+              ? joinWithDots(dialog(conversation_id)?.info?.name, starts_at ? formatStart(starts_at) : strings.isGone)
               : '…'}
         </span>
       </span>

@@ -123,7 +123,12 @@ function TribeNotice({
       ? (['flag', ['reports']] as const)
       : why === 'ASKED_TO_JOIN'
         ? (['people', ['members', 'requests']] as const)
-        : (['warn', []] as const);
+        : ([why === 'DISSOLVED' ? 'warn' : 'people', []] as const);
+  const isDeclined = why === 'JOIN_DECLINED'; // The tribe is not in the user's chat list.
+  const [{ value: declinedBy }] = useQuery(
+    async () => (isDeclined ? (await call('Tribes.Get', { conversation_id })).name : undefined),
+    () => false,
+  );
   const seen = () => {
     if (unread) void activity.mutate('Notices.MarkSeen', { conversation_id }).catch(() => {});
   };
@@ -136,7 +141,7 @@ function TribeNotice({
         <span class="grow">
           <b class="truncate">{title}</b>
           <span class="small soft truncate" dir="auto">
-            {dialog(conversation_id)?.info?.name ?? strings.formerTribe}
+            {dialog(conversation_id)?.info?.name ?? (isDeclined ? declinedBy : strings.formerTribe)}
           </span>
         </span>
         <time class="small faint">{formatShortTime(at!)}</time>

@@ -34,6 +34,7 @@ export interface TribeInfo extends GetTribeResponse {
   reports?: number;
   requests?: number;
   requested?: boolean;
+  declinedUntil?: number;
 }
 
 async function ask(conversation_id: number): Promise<TribeInfo> {
@@ -55,6 +56,7 @@ async function ask(conversation_id: number): Promise<TribeInfo> {
     reports: cases?.cases?.length,
     requests: group?.requests,
     requested: group?.requested,
+    declinedUntil: group?.declined_until,
   };
 }
 
@@ -346,6 +348,7 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
         {decline}
       </>
     );
+  if (tribe.declinedUntil) return <>{decline}</>;
   if (tribe.requested)
     return (
       <button class="button" onClick={perform('Groups.WithdrawRequest')}>
@@ -403,6 +406,7 @@ function StatusNotice({ tribe }: { tribe: TribeInfo }) {
         )}
       {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', strings.nameLost)}
       {!tribe.role && tribe.requested && note('clock', strings.requested, false)}
+      {tribe.declinedUntil && note('lock', strings.requestDeclined(formatFutureTime(tribe.declinedUntil)), false)}
       {!tribe.role && invited && note('letter', t.invitedBy(nameOf(person(invited.by!))), false)}
     </>
   );

@@ -114,6 +114,7 @@ export const en = {
   cameBy: (link: string) => `Via link “${link}”`,
   askToJoin: 'Request to join',
   fewWords: 'Note for moderators',
+  requestDeclined: (time: string) => `Your request was declined. You can ask again: ${time}`,
   requested: 'Request sent. A moderator will review it.',
   withdraw: 'Cancel request',
   deadLink: 'This link isn’t valid',

@@ -117,6 +117,7 @@ export const ru: Strings = {
   cameBy: (link) => `По ссылке «${link}»`,
   askToJoin: 'Подать заявку',
   fewWords: 'Сообщение модераторам',
+  requestDeclined: (time: string) => `Ваша заявка отклонена. Подать новую можно: ${time}`,
   requested: 'Заявка отправлена. Её рассмотрит модератор.',
   withdraw: 'Отменить заявку',
   deadLink: 'Ссылка недействительна',

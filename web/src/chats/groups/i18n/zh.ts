@@ -113,6 +113,7 @@ export const zh: Strings = {
   cameBy: (link) => `通过链接“${link}”`,
   askToJoin: '申请加入',
   fewWords: '申请留言',
+  requestDeclined: (time: string) => `你的申请被拒绝。可再次申请的时间：${time}`,
   requested: '申请已发送，等待管理员审核。',
   withdraw: '撤回申请',
   deadLink: '此链接无效',
