@@ -19,9 +19,6 @@ import { serverUrl } from '../../api/platform.ts';
 import { paywalls } from '../../slots/limits.ts';
 import { labels } from './labels.ts';
 
-/** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
-export const errorMessage = (error: unknown) => (error as KithError).message || strings.noConnection;
-
 /**
  * toggle shows or hides a translation or transcript. `what` is a key in `requested`. If `choose` is set,
  * it always opens the language picker.
@@ -45,7 +42,7 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
     else if (await confirmTransfer(consent))
       openSheet(() => <ConsentSheet consent={consent} who={who} languages={voice ? [] : languages} then={show} />);
   } catch (error) {
-    lastError.value = errorMessage(error);
+    lastError.value = (error as KithError).message;
   }
 }
 
@@ -81,7 +78,7 @@ function ConsentSheet({
       closeSheet();
       then();
     } catch (error) {
-      wrong.value = errorMessage(error);
+      wrong.value = (error as KithError).message;
     }
   };
   const among = languages

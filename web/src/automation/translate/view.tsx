@@ -7,7 +7,7 @@ import type { Content } from '@kith/sdk/types';
 import { captionOf } from '../../store/message-content.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { t } from '../../i18n/index.ts';
-import { errorMessage, toggle } from './consent.tsx';
+import { toggle } from './consent.tsx';
 import { fetchResult, results } from './requests.ts';
 import { targetLanguage } from './state.ts';
 import './translate.css';
@@ -66,7 +66,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
             (no.code === 'denied' && !(await agreed())) ||
             (no.code === 'too_large' && !isLong(content)))
         )
-          stopped.value = errorMessage(no);
+          stopped.value = no.message;
       }
     };
     failed.value = undefined;
@@ -93,7 +93,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
         <p class="soft">{words.empty}</p>
       ) : failed.value ? (
         <p class="soft refused">
-          {errorMessage(failed.value)}{' '}
+          {failed.value.message}{' '}
           {failed.value.retryable && (
             <button
               onClick={() => {

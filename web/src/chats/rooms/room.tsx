@@ -67,7 +67,7 @@ function RoomView({ conversation }: { conversation: number }) {
         <div class="empty-state grow pad" role="alert">
           <Icon name="chats" />
           <h1>{strings.out[out.why]}</h1>
-          {out.sentence && <p class="small soft sentence">{out.sentence}</p>}
+          {out.sentence && <p class="small soft">{out.sentence}</p>}
           {out.why !== 'gone' && (
             <button
               class="button"
@@ -276,7 +276,7 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
     const text = asText(parse(draft.value));
     draft.value = { text: '' };
     call('Rooms.Send', { conversation_id, content: { text } }).catch((error: KithError) => {
-      lastError.value = error.code === 'offline' ? t.offline : error.message;
+      lastError.value = error.message;
       draft.value = { text: `${ready} ${draft.value.text}`.trim() };
     });
   };

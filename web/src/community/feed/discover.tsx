@@ -10,7 +10,7 @@ import { toTribe } from '../../route.ts';
 import { me } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { usePagedQuery } from '../../store/queries.ts';
-import { LoadMore, EmptyState, errorMessage } from '../tribes/common.tsx';
+import { LoadMore, EmptyState } from '../tribes/common.tsx';
 import { DiscoveryResult, keyOf } from './result.tsx';
 import { Listing } from './listing.tsx';
 import { searchArea, AreaFilter, AreaHint } from './area.tsx';
@@ -151,7 +151,7 @@ function Results({ sought }: { sought: DiscoverRequest }) {
           <EmptyState
             icon="search"
             title={t.nothingFound}
-            description={list ? strings.noneDescription : errorMessage(refused.value?.message ?? '')}
+            description={list ? strings.noneDescription : refused.value?.message}
           />
         )}
       </div>

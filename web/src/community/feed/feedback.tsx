@@ -11,14 +11,14 @@ import { nameOf } from '../../store/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { closeSheet, confirm, Sheet } from '../../ui/sheet.tsx';
-import { errorMessage, LoadMore } from '../tribes/common.tsx';
+import { LoadMore } from '../tribes/common.tsx';
 import { strings } from './strings.ts';
 
 /** deletions counts the deletions of feedback. The server sends no event for them, so lists use it as their key. */
 export const deletions = signal(0);
 
 export function showFailure(error: KithError) {
-  lastError.value = error.retryable ? t.offline : errorMessage(error.message);
+  lastError.value = error.message;
 }
 
 const reloadAfter = (deletion: Promise<unknown>) => deletion.then(() => deletions.value++, showFailure);

@@ -9,7 +9,6 @@ import { parseTags } from '../../location/nearby/tags.ts';
 import { lastError } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
-import { errorMessage } from '../tribes/common.tsx';
 import { consentSetting } from '../../store/consent-setting.ts';
 import { chooseDistrict } from './area.tsx';
 import { strings } from './strings.ts';
@@ -46,7 +45,7 @@ function ListingFields() {
         await again();
       })
       .catch((error: KithError) => {
-        lastError.value = error.retryable ? t.offline : errorMessage(error.message);
+        lastError.value = error.message;
       });
   };
   const [{ value: middle }, place] = useQuery(

@@ -34,7 +34,7 @@ const download = ({ conversation_id = 0, seq, title }: MeetupItem, date: number)
   void call('Meetups.Download', { conversation_id, seq, date }).then(
     ({ calendar = '' }) => saveBlob(new Blob([calendar], { type: 'text/calendar' }), `${title}.ics`),
     (error: KithError) => {
-      lastError.value = error.retryable ? t.offline : error.message;
+      lastError.value = error.message;
     },
   );
 

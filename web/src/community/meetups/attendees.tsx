@@ -12,7 +12,6 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { useQuery, usePagedQuery } from '../../store/queries.ts';
-import { errorMessage } from '../tribes/common.tsx';
 import type { MeetupState } from './card.tsx';
 import { affectsMeetup } from '../../store/upcoming-meetups.ts';
 import { openPerson } from '../../slots/people.ts';
@@ -70,7 +69,7 @@ function Attendees({ g: first, renew }: MeetupState) {
         return true;
       },
       (error: KithError) => {
-        [outcome.value, lastError.value] = [{ description: () => errorMessage(error.message), warn: true }, ''];
+        [outcome.value, lastError.value] = [{ description: () => error.message, warn: true }, ''];
         return false;
       },
     );

@@ -9,7 +9,6 @@ import { Icon } from '../../ui/icons.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { useQuery } from '../../store/queries.ts';
-import { errorMessage } from '../tribes/common.tsx';
 import { strings } from './strings.ts';
 import { serverUrl } from '../../api/platform.ts';
 
@@ -45,7 +44,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
             said.value = done;
           },
           (error: KithError) => {
-            [wrong.value, lastError.value] = [errorMessage(error.message), ''];
+            [wrong.value, lastError.value] = [error.message, ''];
           },
         );
       busy.value = false;

@@ -13,7 +13,6 @@ import type { NamedPoint } from '../../location/towns/find.ts';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { serverNow } from '../../store/time.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
-import { errorMessage } from '../tribes/common.tsx';
 import { readersOf } from '../tribes/post.tsx';
 import { strings as ofPosts } from '../tribes/strings.ts';
 import { Audience, isValidAudience, OnWebNote } from '../tribes/editor.tsx';
@@ -25,6 +24,7 @@ import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import './meetups.css';
 import { labels } from './labels.ts';
+import { capitalize } from '../../i18n/sentence.ts';
 
 /** These match the server's limits. */
 const longest = { title: 100, description: 1000, address: 300 };
@@ -221,7 +221,7 @@ function Form({
         if (form.isConnected) closeSheet();
       },
       (error: Error) => {
-        if (form.isConnected) [busy.value, wrong.value, lastError.value] = [false, errorMessage(error.message), ''];
+        if (form.isConnected) [busy.value, wrong.value, lastError.value] = [false, error.message, ''];
       },
     );
   };
@@ -240,7 +240,7 @@ function Form({
             <p class="error-text" role="alert">
               {wrong.value}
             </p>
-            {note && !wrong.value && <p class="soft">{errorMessage(note)}</p>}
+            {note && !wrong.value && <p class="soft">{capitalize(note)}</p>}
           </div>
           <button class="button main" disabled={!connected.value || !ready} aria-disabled={busy.value}>
             {action}

@@ -8,10 +8,10 @@ import { confirm } from '../../ui/sheet.tsx';
 import { pending, enqueue, lastError } from '../../store/outbox.ts';
 import { scheduleSync } from '../../store/sync.ts';
 import { t } from '../../i18n/index.ts';
-import { errorMessage } from '../tribes/common.tsx';
 import type { MeetupState } from './card.tsx';
 import { joinWithDots, isFull, isActive, statusLabel } from './row.tsx';
 import { strings } from './strings.ts';
+import { capitalize } from '../../i18n/sentence.ts';
 
 type Rsvp = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
 
@@ -110,7 +110,7 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
             )}
           </>
         ) : sending ? (
-          errorMessage(t.sending)
+          capitalize(t.sending)
         ) : (
           seated && strings.youGo
         )}
@@ -166,7 +166,7 @@ async function join(conversation_id: number, renew: () => Promise<void>) {
     scheduleSync();
     await renew();
   } catch (error) {
-    lastError.value = (error as KithError).retryable ? t.offline : (error as KithError).message;
+    lastError.value = (error as KithError).message;
   }
 }
 

@@ -37,9 +37,6 @@ export function toWall({ conversation_id = 0, page_of }: PostItem, tag?: string)
   return tag ? toTribe('of', page_of, tag) : dialog(conversation_id) ? toChat(conversation_id) : toTribe('of', page_of);
 }
 
-/** errorMessage capitalizes the first letter of a message for display. */
-export const errorMessage = (said: string) => said.replace(/^./u, (first) => first.toUpperCase());
-
 /**
  * makeTabbable adds every link and button in a post to the tab order. These components default to tabindex
  * -1 because chats navigate them with the arrow keys.

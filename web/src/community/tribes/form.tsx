@@ -17,10 +17,11 @@ import { parseTags } from '../../location/nearby/tags.ts';
 import { navigate, toTribe } from '../../route.ts';
 import { enqueue, lastError } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
-import { Cover, errorMessage } from './common.tsx';
+import { Cover } from './common.tsx';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { offers } from '../../store/features.ts';
 import { strings } from './strings.ts';
+import { capitalize } from '../../i18n/sentence.ts';
 
 export const createTribe = () => openSheet(() => <Form />);
 export const editTribe = (tribe: GetTribeResponse) => openSheet(() => <Form old={tribe} />);
@@ -115,7 +116,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
       closeSheet();
       if (!old) navigate(toTribe(conversation));
     } catch (error) {
-      [busy.value, wrong.value, lastError.value] = [false, errorMessage((error as KithError).message), ''];
+      [busy.value, wrong.value, lastError.value] = [false, (error as KithError).message, ''];
     }
   };
   const choose = () =>
@@ -205,7 +206,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
               <Select<JoinRule>
                 name={strings.howToJoin}
                 now={now.join_rule}
-                among={joinRules[now.visibility].map((r) => [r, errorMessage(strings.joinedBy[r])])}
+                among={joinRules[now.visibility].map((r) => [r, capitalize(strings.joinedBy[r])])}
                 set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })}
               />
               {now.join_rule === 'BY_REQUEST' && <li>{field('question', strings.questionField)}</li>}

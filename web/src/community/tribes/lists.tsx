@@ -261,7 +261,7 @@ function ViewHistory() {
   const [some, more] = useSome(unhidden(records));
   const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) =>
     void call('Browsing.Delete', what).then(again, (error: KithError) => {
-      lastError.value = error.retryable ? t.offline : error.message;
+      lastError.value = error.message;
     });
   const pause = (on: boolean) => {
     known.value = { ...known.value, paused: !on };

@@ -27,7 +27,7 @@ import { activity, samePost } from '../../store/tribe-activity.ts';
 import { affectsVisibility, useQuery, useAuthors } from '../../store/queries.ts';
 import { DeletedPost } from './deleted-post.tsx';
 import { favourites } from './state.ts';
-import { makeTabbable, errorMessage, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
+import { makeTabbable, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
 import { useViewTracking } from './views.ts';
 import { discardWithUndo } from '../../messaging/files/unsend.ts';
 import { generatedContents } from '../../slots/message.ts';
@@ -35,6 +35,7 @@ import { openPerson } from '../../slots/people.ts';
 import { postNotes } from '../../slots/posts.ts';
 import { strings } from './strings.ts';
 import { openPostSections, postContents } from './slots.ts';
+import { capitalize } from '../../i18n/sentence.ts';
 
 /**
  * usePost returns a post and refetches it when it changes. If `listed` supplies the post from a list, the
@@ -443,12 +444,12 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
     <footer class="actions send-status">
       {error ? (
         <p class="small error-text" role="alert">
-          {errorMessage(error.message)}
+          {error.message}
         </p>
       ) : (
         <p class="small faint">
           <Icon name="clock" small />
-          {errorMessage(t.sending)}
+          {capitalize(t.sending)}
         </p>
       )}
       {error && (

@@ -33,7 +33,7 @@ import {
 } from '../../store/queries.ts';
 import { useField } from './field.tsx';
 import { recordVisit } from './state.ts';
-import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';
+import { EmptyState, toList, AuthorAvatar, type Rights } from './common.tsx';
 import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, usePost } from './post.tsx';
 import { useDraft } from '../../components/form-drafts.ts';
 import { postNotes } from '../../slots/posts.ts';
@@ -184,7 +184,7 @@ export function OpenPost({
         <div class="below-post">
           {denial.value ? (
             <p class="closed small soft" role="status">
-              {errorMessage(denial.value)}
+              {denial.value}
             </p>
           ) : (
             <CommentComposer conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />

@@ -11,6 +11,7 @@ import { t } from '../../i18n/index.ts';
 import { engineName, erased, pins } from '../../store/encrypted.ts';
 import { errorText } from './errors.ts';
 import { state } from '../../store/encryption.ts';
+import { toSentence } from '../../i18n/sentence.ts';
 
 pins.add([]); // The record's presence starts the engine at the next page load.
 
@@ -21,5 +22,5 @@ export const invoke = connectEngine(kith.core, state, {
   fileServer: { url: serverOrigin(), auth },
   signal: erased.signal,
   onCrash: (cause) => console.warn('encryption: restarting:', cause),
-  toError: ({ code, reason, message }) => new KithError(code, errorText(reason) ?? (message || t.offline), { reason }),
+  toError: ({ code, reason, message }) => new KithError(code, errorText(reason) ?? (toSentence(message) || t.offline), { reason }),
 });

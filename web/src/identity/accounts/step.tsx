@@ -8,6 +8,7 @@ import { KithError } from '../../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { t } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
+import { toSentence } from '../../i18n/sentence.ts';
 
 const kinds = {
   name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },
@@ -60,13 +61,10 @@ export const showStepInSheet: ShowStep = (step) =>
 export const showFailure = (error: unknown) =>
   showStepInSheet({ title: strings.notDone, description: errorMessage(error), others: [[t.understood, closeSheet]] });
 
-/** errorMessage formats an error as a sentence for display. */
+/** errorMessage returns the text for a failed step. */
 export function errorMessage(error: unknown): string {
   if (!(error instanceof KithError)) return strings.noPasskey; // Other errors come from the passkey dialog.
-  return (
-    { offline: strings.tryAgain, expired: strings.tooLate }[error.code] ??
-    `${error.message.charAt(0).toUpperCase()}${error.message.slice(1).replace(/[.。]$/, '')}${strings.fullStop}`
-  );
+  return { offline: strings.tryAgain, expired: strings.tooLate }[error.code] ?? toSentence(error.message);
 }
 
 const codeDigits = 6;

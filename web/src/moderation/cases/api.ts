@@ -3,14 +3,10 @@
 import { httpCall } from '../../api/http.ts';
 import { call, closeCode, type Method, type Reply, type Request } from '../../api/socket.ts';
 import type { Case, CaseDecisionOutcome, CaseEntry } from '@kith/sdk/types';
-import { t } from '../../i18n/index.ts';
 
 /** request calls a method over the WebSocket, or over HTTP if the server has refused the connection. */
 export const request = <M extends Method>(method: M, body: Request<M>): Promise<Reply<M>> =>
   closeCode.peek() ? httpCall(method, body) : call(method, body);
-
-/** errorText returns the message of a failed request. */
-export const errorText = (error: unknown) => (error as Error).message || t.offline;
 
 export interface LoadedCase {
   case: Case;

@@ -6,7 +6,7 @@ import { randomId } from '../../api/session.ts';
 import { openFilePicker } from '../../components/file-picker.ts';
 import { formatBytes, t } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
-import { errorText, request } from './api.ts';
+import { request } from './api.ts';
 import { FormError } from './forms.tsx';
 import { useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
@@ -50,7 +50,7 @@ export function useAttachments(form: string, initial: readonly Attachment[] = []
       all.value = all.value.map((a) => (a.file === file ? { file, ref } : a));
     } catch (e) {
       remove(file);
-      error.value = `${file.name}: ${errorText(e)}`;
+      error.value = `${file.name}: ${(e as Error).message}`;
     }
   }
   const pick = () =>

@@ -14,7 +14,6 @@ import { Icon } from '../../ui/icons.tsx';
 import { moveFocus } from '../../ui/keyboard.ts';
 import { Switch } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
-import { errorText } from './api.ts';
 import { AttachmentField, useAttachments } from './attachments.tsx';
 import { FormError, TextArea } from './forms.tsx';
 import { strings } from './strings.ts';
@@ -140,7 +139,7 @@ function ReportForm({
       if (form.current) closeSheet();
       lastError.value = strings.reportSent;
     } catch (e) {
-      (form.current ? error : lastError).value = errorText(e); // The user may have closed the sheet.
+      (form.current ? error : lastError).value = (e as Error).message; // The user may have closed the sheet.
     }
     busy.value = false;
   }

@@ -1,7 +1,6 @@
 // Controls that the screens for rights requests and holds share.
 
 import { useSignal } from '@preact/signals';
-import { errorText } from '../cases/api.ts';
 import { FormError } from '../cases/forms.tsx';
 import { formatBytes } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
@@ -48,7 +47,7 @@ export function DownloadButton({ save }: { save: (onProgress: (bytes: number) =>
         received.value = bytes;
       });
     } catch (e) {
-      error.value = errorText(e);
+      error.value = (e as Error).message;
     }
     received.value = undefined;
   }

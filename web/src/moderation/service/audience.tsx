@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ServiceAudience, ServiceMessage, ServiceMessageCategory } from '@kith/sdk/types';
-import { errorText, request } from '../cases/api.ts';
+import { request } from '../cases/api.ts';
 import { FormError, localInputValue, TextArea } from '../cases/forms.tsx';
 import { formatDateTime, formatNumber } from '../../i18n/index.ts';
 import { Select } from '../../ui/rows.tsx';
@@ -92,7 +92,7 @@ export function useDryRun() {
         await new Promise((resolve) => setTimeout(resolve, dryRunPollInterval));
       }
     } catch (e) {
-      error.value = errorText(e);
+      error.value = (e as Error).message;
     } finally {
       busy.value = false;
     }

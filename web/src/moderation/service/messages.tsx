@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Reply, Request } from '../../api/socket.ts';
 import type { ServiceMessage, ServiceMessageCategory } from '@kith/sdk/types';
-import { errorText, request } from '../cases/api.ts';
+import { request } from '../cases/api.ts';
 import { FormError, TextArea, useCaseAction } from '../cases/forms.tsx';
 import { staffRoles } from '../../store/staff-roles.ts';
 import { formatDateTime } from '../../i18n/index.ts';
@@ -34,7 +34,7 @@ export function ServiceMessages() {
       if (cursor.value === from) page.value = reply;
       error.value = '';
     } catch (e) {
-      error.value = errorText(e);
+      error.value = (e as Error).message;
     }
   }
   const { messages = [], categories, cursor: older } = page.value ?? {};

@@ -3,7 +3,6 @@
 import { useSignal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
 import type { ListAuditResponseItem } from '@kith/sdk/types';
-import { errorText } from '../cases/api.ts';
 import { FormError, HelpRow } from '../cases/forms.tsx';
 import { label } from '../cases/labels.ts';
 import { strings as staff } from './strings.ts';
@@ -23,7 +22,7 @@ export function AuditLog() {
     filter.value = text.trim();
   };
   const download = async () => {
-    error.value = await downloadCheckpoint().then(() => '', errorText);
+    error.value = await downloadCheckpoint().then(() => '', (failure: Error) => failure.message);
   };
   return (
     <div class="audit-page">

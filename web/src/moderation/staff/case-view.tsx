@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call, type KithError } from '../../api/socket.ts';
 import type { Case } from '@kith/sdk/types';
-import { errorText, type LoadedCase } from '../cases/api.ts';
+import { type LoadedCase } from '../cases/api.ts';
 import { formatCaseTime, joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatFutureTime, t } from '../../i18n/index.ts';
@@ -180,6 +180,6 @@ const Notice = ({ text }: { text: string }) => (
 const Unavailable = ({ error }: { error: KithError }) => (
   <div class="empty-state grow pad" role="status">
     <Icon name={error.reason === 'case_closed' ? 'verified' : 'warn'} />
-    <p class="soft form-error">{error.reason === 'case_closed' ? strings.closed : errorText(error)}</p>
+    <p class="soft form-error">{error.reason === 'case_closed' ? strings.closed : error.message}</p>
   </div>
 );

@@ -3,6 +3,7 @@
 import { signal, useSignal } from '@preact/signals';
 import { clearTabDrafts } from '../../components/tab-drafts.ts';
 import { usePageReturn, usePolling, useQueryState } from '../../store/query.ts';
+import { toSentence } from '../../i18n/sentence.ts';
 
 /**
  * Stores the session secret that must accompany the session cookie. Without localStorage, a reload ends
@@ -33,7 +34,7 @@ async function send<T>(method: string, path: string, body?: object, secret = sto
   }).catch(silent);
   const reply = await answer.json().catch(silent);
   if (answer.ok) return reply;
-  const why = `${reply.detail.charAt(0).toUpperCase()}${reply.detail.slice(1)}.`;
+  const why = toSentence(reply.detail);
   if (answer.status === 401) signInError.value = why;
   throw new Error(why);
 }

@@ -8,7 +8,7 @@ import { lastError } from '../../store/outbox.ts';
 import { beforeErase } from '../../store/persist.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
-import { errorText } from './state.ts';
+import { useAction } from '../../store/action.ts';
 import { strings } from './strings.ts';
 import { useAction } from '../../store/action.ts';
 
@@ -17,7 +17,7 @@ interface Parent {
 }
 
 export function showError(error: unknown) {
-  lastError.value = errorText(error);
+  lastError.value = (error as Error).message;
 }
 
 /** PageHeader shows a page's title, with its actions as children. */
@@ -147,16 +147,11 @@ beforeErase.add(async () => clearTabDrafts());
 
 export function Form({ button, destructive, draft, submit, children }: FormProps) {
   const { form, startOver, clear } = useTabDraft(draft);
-  const [busy, error] = [useSignal(false), useSignal('')];
+  const { busy, error, run } = useAction();
   const send = async (event: Event) => {
     event.preventDefault();
-    if (busy.value) return;
     const values = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement));
-    [busy.value, error.value] = [true, ''];
-    await submit(values as Record<string, string>).then(clear, (failure) => {
-      error.value = errorText(failure);
-    });
-    busy.value = false;
+    await run(() => submit(values as Record<string, string>).then(clear));
   };
   return (
     <form class="portal-form" onSubmit={send} {...form}>
@@ -169,12 +164,12 @@ export function Form({ button, destructive, draft, submit, children }: FormProps
         </p>
       )}
       {children}
-      {error.value && (
+      {error && (
         <p class="small error-text" role="alert">
-          {error.value}
+          {error}
         </p>
       )}
-      <button class={destructive ? 'button bad' : 'button main'} aria-disabled={busy.value}>
+      <button class={destructive ? 'button bad' : 'button main'} aria-disabled={busy}>
         {button}
       </button>
     </form>

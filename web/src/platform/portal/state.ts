@@ -36,11 +36,6 @@ export interface AppPageProps {
 
 export const formatLongDate = (at = 0) => cachedFormatter(at, 'long date', { dateStyle: 'long' });
 
-export function errorText(error: unknown) {
-  const message = (error as Error).message || strings.unreachable;
-  return message.charAt(0).toUpperCase() + message.slice(1);
-}
-
 const mountedQueries = new Set<() => Promise<void>>();
 
 export const refetchAll = () => Promise.all([...mountedQueries].map((refetch) => refetch()));
@@ -67,5 +62,5 @@ export function useMethod<M extends Method>(method: M, request: Request<M>): Que
     mountedQueries.add(refetch);
     return () => void mountedQueries.delete(refetch);
   }, [refetch]);
-  return { data: data.value ?? undefined, error: error.value && errorText(error.value) };
+  return { data: data.value ?? undefined, error: error.value?.message };
 }

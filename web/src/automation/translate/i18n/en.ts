@@ -30,7 +30,6 @@ export const en = {
   heard: 'Auto-transcribed',
   translating: 'Translating to',
   notNow: 'This feature is currently unavailable.',
-  noConnection: 'No connection.',
 };
 
 export type Strings = typeof en;

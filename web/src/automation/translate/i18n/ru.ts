@@ -29,5 +29,4 @@ export const ru: Strings = {
   heard: 'Авторасшифровка',
   translating: 'Язык перевода:',
   notNow: 'Функция временно недоступна.',
-  noConnection: 'Нет соединения.',
 };

@@ -28,5 +28,4 @@ export const zh: Strings = {
   heard: '自动转写',
   translating: '翻译为：',
   notNow: '此功能暂不可用。',
-  noConnection: '没有网络连接。',
 };

@@ -63,7 +63,6 @@ export const en = {
   callMe: 'Call me instead',
   codeTo: (label: string) => `Send code to ${label}`,
   typeItWhole: 'We don’t store the full address or number, so please enter it.',
-  fullStop: '.',
   tooLate: 'This request has expired. Please start over.',
   noPasskey: 'Couldn’t use a passkey on this device.',
   enterPassword: 'Enter your password',

@@ -63,7 +63,6 @@ export const ru: Strings = {
   callMe: 'Позвонить мне',
   codeTo: (label) => `Отправить код на ${label}`,
   typeItWhole: 'Введите адрес или номер: мы не храним их целиком.',
-  fullStop: '.',
   tooLate: 'Время истекло. Начните заново.',
   noPasskey: 'Не удалось использовать ключ доступа.',
   enterPassword: 'Введите пароль',

@@ -22,7 +22,6 @@ export const en = {
   },
   done: 'Done',
   edit: 'Edit',
-  unreachable: 'Can’t reach the server. Check your connection.',
 
   finishSignUp: 'Finish signing up',
   contactDetails: 'Contact details',

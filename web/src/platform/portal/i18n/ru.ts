@@ -24,7 +24,6 @@ export const ru: Strings = {
   },
   done: 'Готово',
   edit: 'Изменить',
-  unreachable: 'Сервер недоступен. Проверьте подключение.',
 
   finishSignUp: 'Завершите регистрацию',
   contactDetails: 'Контактные данные',

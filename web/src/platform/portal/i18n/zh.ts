@@ -19,7 +19,6 @@ export const zh: Strings = {
   },
   done: '完成',
   edit: '编辑',
-  unreachable: '无法连接服务器，请检查网络。',
 
   finishSignUp: '完成注册',
   contactDetails: '联系方式',
