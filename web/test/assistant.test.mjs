@@ -353,8 +353,10 @@ browserTest('an answer has quotes, nested lists and folded reasoning', async (fi
   await agrees(ann);
   await opensTalk(ann);
   await ann.writes('What to pack?');
+  (await model.asked()).fails();
+  await ann.log.getByRole('button', { name: 'Try again' }).click();
   (await model.asked()).ends('Hmm\n</think>\n> Pack light\n\n1. Clothes\n   - Hat\n2. Water\n\n```sh\ntide\n```');
-  await ann.log.getByRole('button', { name: 'Message options' }).nth(1).waitFor({ state: 'attached' });
+  await ann.log.getByRole('button', { name: 'Message options' }).nth(3).waitFor({ state: 'attached' });
   await ann.log.getByRole('blockquote').getByText('Pack light').waitFor();
   await ann.log.locator('ol[start] ul').getByText('Hat').waitFor();
   assert.deepEqual(await ann.reads(/Hmm|think/g), []);

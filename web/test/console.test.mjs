@@ -84,6 +84,7 @@ inConsole(
     assert.equal(hook.taken[0], hook.taken[1]);
 
     await page.follows('Users');
+    await page.getByText(/ has \d+ users?\./).waitFor();
     await page.getByRole('textbox').fill('@annie');
     await page.presses('Find');
     await page.follows('ann');

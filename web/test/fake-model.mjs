@@ -59,6 +59,12 @@ class Answer {
     this.says(`${text} ${'· '.repeat(130)}`);
   }
 
+  /** fails ends the stream with an error. */
+  fails() {
+    clearInterval(this.#alive);
+    this.#reply.end('data: {"error":{"message":"out of memory"}}\n\n');
+  }
+
   ends(text = '') {
     clearInterval(this.#alive);
     this.says(text);

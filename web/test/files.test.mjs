@@ -185,7 +185,7 @@ browserTest(
     await attaches(ann, { name: 'scan.tif', mimeType: 'image/tiff', buffer: Buffer.from('II*\0'.padEnd(2000, '\0')) });
     await sends(ann);
     await ann.log.getByText('location data that cannot be removed').waitFor();
-    await button(ann.log, 'Not sent. Try again').click();
+    await button(ann.log, 'Not sent').click();
     await ann.page.getByRole('menuitem', { name: 'Send original' }).click();
     await ann.page
       .locator('dialog', { hasText: 'including location data' })

@@ -11,6 +11,7 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   const sheet = page.getByRole('dialog');
   const click = (name, within = sheet) => within.getByRole('button', { name, exact: true }).click();
   const tabs = ann.chats.getByRole('group').getByRole('button');
+  const filters = 'Unread|People|Groups|Channels';
   const tabNames = async () => (await tabs.allTextContents()).join('|');
 
   // The forward picker lists saved messages first, even before the chat exists.
@@ -38,7 +39,7 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   await click('Done');
   await fixture.screenshot(ann, 'folder-editor');
   await click('Create');
-  await until('All|Music', tabNames);
+  await until(`All|Music|${filters}`, tabNames);
 
   // A folder from another device appears without a reload.
   await ann.call('Folders.Create', { name: 'News', rules: { chat_types: ['CHANNELS'] } });
@@ -46,8 +47,8 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   await fixture.screenshot(ann, 'folder-list');
   await click('Close');
   await bob.says(choir, 'rehearsal at six');
-  await until('All|News|Music1 unread', tabNames);
-  await tabs.last().click();
+  await until(`All|News|Music1 unread|${filters}`, tabNames);
+  await tabs.filter({ hasText: 'Music' }).click();
   await ann.row('Saved Messages').waitFor();
   assert.equal(await ann.chats.getByRole('listitem').count(), 2);
   await fixture.screenshot(ann, 'folder-tabs');
@@ -56,13 +57,13 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   await page.getByRole('menuitem', { name: 'Add to folder' }).click();
   await sheet.getByRole('switch', { name: 'News' }).click();
   await click('Close');
-  await until('All|News1 unread|Music1 unread', tabNames);
+  await until(`All|News1 unread|Music1 unread|${filters}`, tabNames);
 
   // Deleting the selected folder shows all chats again.
   await click('Folders', ann.chats);
   await click('Edit Music');
   await click('Delete');
   await click('Delete', page.getByRole('dialog', { name: 'Delete folder?' }));
-  await until('All|News1 unread', tabNames);
+  await until(`All|News1 unread|${filters}`, tabNames);
   assert.equal(await ann.chats.getByRole('listitem').count(), 3);
 });

@@ -78,6 +78,10 @@ browserTest('a chat says that its messages delete themselves', async (fixture) =
   await line.waitFor();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await ann.page.getByText('messages disappear').waitFor({ state: 'detached' });
+  const notice = ann.page.getByRole('status').filter({ hasText: 'Disappearing messages were turned off' });
+  await notice.getByRole('button', { name: 'OK' }).click();
+  await ann.writes('This one stays');
+  await until('This one stays', async () => (await bob.dialog(talk)).state.last?.body.content.text.text);
 });
 
 browserTest('a timer that was set behind a block is shown after the unblock', async (fixture) => {

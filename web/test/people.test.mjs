@@ -541,6 +541,12 @@ browserTest('how somebody looks to a person counts an old group that they share'
   await ann.row('School').waitFor();
   await ann.call('Dialogs.SetArchived', { conversation_id, archived: true });
   await ann.chats.getByRole('button', { name: 'Archive' }).waitFor();
+  await bob.says(conversation_id, 'reunion?');
+  await ann.chats.getByRole('button', { name: /^Archive.*1 unread/ }).click();
+  await ann.page.reload();
+  await ann.chats.getByRole('heading', { name: 'Archive' }).waitFor();
+  await ann.page.goBack();
+  await ann.chats.getByRole('heading', { name: 'Chats' }).waitFor();
   await ann.page.evaluate(() => {
     location.hash = '#/settings/privacy';
   });

@@ -43,6 +43,8 @@ async function quickStart(page, check) {
   await page.getByLabel('App name').fill('shop');
   await check('new-app');
   await press(page, 'Create app');
+  await press(page.getByRole('figure', { name: 'POST /messages/users' }), 'Run');
+  await page.getByText('Register the two users first.').waitFor();
   await press(page.getByRole('figure', { name: 'POST /users' }), 'Run');
   await page.getByText('HTTP 200').waitFor();
   const send = await snippet(page, 'POST /messages/users');
@@ -139,10 +141,13 @@ async function contactSupportAndLeave(page, check) {
   await page.getByRole('textbox', { name: 'Message' }).fill('Can I get an invoice?');
   await page.keyboard.press('Enter');
   await page.getByRole('log').getByText('Can I get an invoice?').waitFor();
+  assert.equal(await page.getByRole('button', { name: 'Attach' }).count(), 0, 'developers cannot store files');
   await press(page, 'Close');
   await check('support');
   await open(page, 'Account');
   await page.getByText('Dana Reyes').waitFor();
+  await open(page, 'Devices');
+  await page.getByRole('heading', { name: 'This device' }).waitFor();
   await open(page, 'About your data');
   await page.getByRole('button', { name: 'Delete account' }).waitFor();
   await check('account');

@@ -123,6 +123,7 @@ browserTest('sponsored: an operator enters a campaign, which a channel with its 
   await ann.page.reload(); // Discard the cached absence of an ad.
   await press(ann.page, 'Why this ad');
   await press(ann.page, 'Report ad');
+  await ann.page.getByText('Ad reported and hidden.').waitFor();
   await ann.page.getByText('Fresh bread').waitFor({ state: 'detached' });
 
   await page.getByRole('link', { name: 'Bakery' }).click();

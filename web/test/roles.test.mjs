@@ -111,6 +111,14 @@ browserTest('roles: an admin whom nobody has asked gives that up', async (fixtur
   await looked(fixture, bob, 'resign');
   await button(sheet(bob), 'Remove my roles').click();
   await bob.page.getByRole('button', { name: /^Options for (Bob|You)/ }).waitFor({ state: 'detached' });
+
+  // A member is not offered what the group withholds.
+  await button(bob.page, 'Record voice message').waitFor();
+  const withheld = ['SEND_VOICE', 'SEND_IMAGES', 'SEND_VIDEOS', 'SEND_POLLS'];
+  await ann.call('Groups.Change', { conversation_id: group, permissions: { withheld } });
+  await button(bob.page, 'Record voice message').waitFor({ state: 'detached' });
+  await bob.page.locator('form', { has: bob.field }).getByRole('button', { name: 'Add', exact: true }).click();
+  await until(['File', 'Contact', 'Location'], () => bob.page.getByRole('menuitem').allInnerTexts());
 });
 
 browserTest('roles: a link that needs approval leads to a request, and ends when it is revoked', async (fixture) => {

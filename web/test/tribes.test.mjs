@@ -115,7 +115,11 @@ browserTest(
     await post(ann, 'Nineteen').getByText('public on the web').waitFor();
     await chooses(ann, post(ann, 'Nineteen'), /^Edit$/);
     await sheet(ann).getByText('Anyone on the web, including search engines, can see your changes').waitFor();
-    await ann.page.keyboard.press('Escape');
+    await button(sheet(ann), 'Remove Photo 1').click();
+    await gives(ann, button(sheet(ann), /^Add photo/), [{ ...photos[0], name: 'noon.jpg' }]);
+    await sheet(ann).getByRole('img', { name: 'noon.jpg' }).waitFor();
+    await button(sheet(ann), 'Save').click();
+    await post(ann, 'Nineteen').getByText('edited').waitFor();
 
     for (const [p, answer] of [
       [bob, 'Like a fish'],
@@ -399,7 +403,7 @@ browserTest(
       content: { text: { text: '@Ann at noon?', entities: [{ type: 'mention', length: 4, value: ann.id }] } },
     });
     await goes(ann, '#/t/activity');
-    await ann.page.getByRole('link', { name: 'You were mentioned' }).click();
+    await ann.page.getByRole('link', { name: /You were mentioned.*Bob: @Ann at noon\?/ }).click();
     await focused(comment(ann, 'at noon?'));
     await ann.page.getByText('Anyone on this server can see your comment').waitFor();
     await fixture.screenshot(ann, 'tribes-comment');

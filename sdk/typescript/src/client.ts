@@ -64,6 +64,8 @@ export interface CallOptions {
 export interface HttpCallOptions {
   /** In ms. The default is 15 seconds. */
   timeout?: number;
+  /** Aborts the call, which then fails with `offline`. */
+  signal?: AbortSignal;
   /** Supplies the token in place of the client, as during a new sign-in. */
   auth?: Auth;
 }
@@ -548,8 +550,9 @@ export class KithClient {
   }
 
   async #post<M extends Method>(method: M, request: Request<M>, options: HttpCallOptions = {}): Promise<Reply<M>> {
-    const { timeout, auth = this } = options;
-    const send = (token?: string) => post(this.url, method, request, { token, timeout, fetch: this.options.fetch });
+    const { timeout, signal, auth = this } = options;
+    const send = (token?: string) =>
+      post(this.url, method, request, { token, timeout, signal, fetch: this.options.fetch });
     try {
       return await (httpMethods[method] === false ? send() : withToken(auth, send));
     } catch (error) {

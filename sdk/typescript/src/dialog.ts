@@ -153,7 +153,10 @@ export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | '
     ? Boolean(info.custom_rights.rights?.includes(right))
     : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN;
 
-export type Permission = 'send' | 'invite' | 'change_info' | 'pin';
+/** A ContentPermission is one that every member has, unless an admin withholds it. `react` includes voting. */
+export type ContentPermission = 'send_images' | 'send_videos' | 'send_voice' | 'send_files' | 'send_polls' | 'react';
+
+export type Permission = 'send' | 'invite' | 'change_info' | 'pin' | ContentPermission;
 
 /** hasPermission reports whether the user's role allows an action. The server can still reject it, as in slow mode. */
 export function hasPermission(d: Dialog, act: Permission): boolean {
@@ -161,6 +164,7 @@ export function hasPermission(d: Dialog, act: Permission): boolean {
   if (d.peer) return d.side !== 'CLOSED';
   if (d.info?.custom_rights)
     return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
-  const min = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
+  const ranks = d.info?.permissions as Partial<Record<Permission, Role>> | undefined;
+  const min = ranks?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
   return rank[d.info?.role ?? 'MEMBER'] >= rank[min];
 }

@@ -16,11 +16,15 @@ export async function throwTranslated(error: KithError): Promise<never> {
 }
 
 /**
- * httpCall calls an API method as the signed-in user, refreshing an expired token once. It throws an
- * KithError on failure or after a timeout of `within` ms.
+ * httpCall calls an API method as the signed-in user, refreshing an expired token once. It throws a
+ * KithError on failure, after a timeout of `within` ms, or when `signal` aborts.
  */
-export const httpCall = <M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> =>
-  kith.callHttp(method, request, { auth, timeout: within });
+export const httpCall = <M extends Method>(
+  method: M,
+  request: Request<M>,
+  within?: number,
+  signal?: AbortSignal,
+): Promise<Reply<M>> => kith.callHttp(method, request, { auth, timeout: within, signal });
 
 /** fetchSignedIn requests a path that is not an API method as the signed-in user. It throws a KithError on failure. */
 export const fetchSignedIn = (

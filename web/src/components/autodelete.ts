@@ -37,6 +37,10 @@ export function useAutoDelete(conversation_id: number) {
   return seconds;
 }
 
+/** isTimerLonger reports whether a timer keeps messages longer than the user expects, so that sending would fail. */
+export const isTimerLonger = (conversation: number, seconds: number): boolean =>
+  (seconds || Infinity) > (shortestAutoDelete(conversation).value ?? Infinity);
+
 async function loadTimer(conversation: number) {
   const key = keyOf(conversation);
   const [seconds, shortest] = (await load<number[]>(key)).get(key) ?? [];

@@ -15,6 +15,7 @@ import { hasDirectory, searchDirectory } from '../store/directory.ts';
 import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
 import { VirtualRows, type RowProps } from '../ui/virtual-rows.tsx';
 import { hasEncryptedChats } from '../store/encrypted-history.ts';
+import { isAssistant, isBot } from '../store/dialog.ts';
 
 /** maxNameWords is the longest text that is taken for a name, in words. */
 const maxNameWords = 3;
@@ -31,6 +32,7 @@ interface PickerProps {
   without?: readonly string[];
   among?: readonly string[];
   max?: number;
+  humansOnly?: boolean;
   firstRows?: ComponentChildren; // Listed before the users.
   otherRows?: ComponentChildren[]; // Listed after the users.
   children?: ComponentChildren;
@@ -44,6 +46,7 @@ interface PickerOptions {
   back?: ComponentType; // The sheet that the Back button opens.
   among?: readonly string[]; // The only users to offer. By default, anyone can be found.
   max?: number; // Limits the selection. A further choice replaces the oldest one.
+  humansOnly?: boolean; // Omits bots and assistants.
 }
 
 /** peoplePickerSheet returns a sheet that passes the selected user IDs to `done`. */
@@ -76,7 +79,7 @@ export const peoplePickerSheet =
 export function PeoplePicker(props: PickerProps) {
   const noSelection = useSignal<readonly string[]>([]);
   const { chosen = noSelection, open, sought, hint, done, without = [], among, max = Infinity } = props;
-  const { firstRows, otherRows, children } = props;
+  const { humansOnly, firstRows, otherRows, children } = props;
   useEffect(() => void loadAcquaintances(), []);
   const found = useFound(among ? '' : sought.value);
   const members = useDirectory(among ? undefined : sought.value.trim());
@@ -84,7 +87,9 @@ export function PeoplePicker(props: PickerProps) {
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
   const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
   const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => !words.length || matches(person(id)));
-  const shown = [...new Set([...known, ...found, ...members])].filter((id) => id !== me.value && !without.includes(id));
+  const shown = [...new Set([...known, ...found, ...members])].filter(
+    (id) => id !== me.value && !without.includes(id) && !(humansOnly && (isBot(id) || isAssistant(id))),
+  );
   const howToFind = hasDirectory.value ? t.searchDirectory : t.howToFindPeople;
   const toggle = (id: string) => {
     chosen.value = chosen.value.includes(id) ? chosen.value.filter((c) => c !== id) : [...chosen.value, id].slice(-max);

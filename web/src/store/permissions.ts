@@ -1,8 +1,11 @@
 // The user's permissions in a conversation.
 
+import type { OutboxItem } from '@kith/sdk';
 import { hasPermission, type Permission } from '@kith/sdk/dialog';
+import type { Content } from '@kith/sdk/types';
 import { rank, type Dialog } from './dialog.ts';
 import { isEncrypted } from './encrypted.ts';
+import { itemsOf } from './message-content.ts';
 
 /** may reports whether the user has a permission in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
@@ -11,3 +14,22 @@ export function may(d: Dialog, act: Permission): boolean {
 }
 
 export const isAdmin = (d: Dialog) => rank[d.info?.role ?? 'MEMBER'] >= rank.ADMIN;
+
+/** maySend reports whether the user may send a message with this content. The server also checks it for links. */
+export function maySend(d: Dialog, content: Content = {}): boolean {
+  const items = itemsOf(content);
+  const needed: [Permission, unknown][] = [
+    ['send', true],
+    ['send_images', content.image ?? content.sticker?.media ?? items.some((item) => item.image)],
+    ['send_videos', items.some((item) => item.video)],
+    ['send_voice', content.voice],
+    ['send_files', content.file],
+  ];
+  return needed.every(([act, isNeeded]) => !isNeeded || may(d, act));
+}
+
+/** canResend reports whether a failed message could succeed on another attempt. `d` is its chat, if known. */
+export function canResend({ error, parts, request }: OutboxItem<'Messages.Send'>, d?: Dialog): boolean {
+  if (!error || (parts && error.code === 'invalid')) return false;
+  return d ? maySend(d, request.content) : error.code !== 'not_found';
+}

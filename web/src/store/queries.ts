@@ -2,6 +2,7 @@
 // on the device, because the server checks access on every read.
 
 import { computed, effect, useSignal } from '@preact/signals';
+import type { RefObject } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
@@ -9,8 +10,17 @@ import { subscribePresence } from './presence.ts';
 import type { OutboxItem } from './outbox.ts';
 import { dialog, me, person } from './state.ts';
 import { invalidate, onEvent, type SyncEvent } from './sync.ts';
-import { isTransient, usePageReturn, useQueryState, type Fetcher, type Query, type QueryOptions } from './query.ts';
-import { unfinishedLoads, type Load } from './loads.ts';
+import {
+  isTransient,
+  pollInterval,
+  usePageReturn,
+  usePolling,
+  useQueryState,
+  type Fetcher,
+  type Query,
+  type QueryOptions,
+} from './query.ts';
+import { showLoad } from './loads.ts';
 
 type StaleCheck = (event: SyncEvent) => unknown;
 
@@ -49,8 +59,20 @@ export const useNewPosts = (
     );
   });
 
-/** A load that takes longer than this many ms shows its progress. */
-const progressDelay = 1000;
+/** How often to refetch content in a large conversation, where thousands of clients may do so, in ms. */
+const largePollInterval = 60_000;
+
+/**
+ * useRefreshOnScreen regularly refetches a conversation's content while its element is on screen. Use it for counts
+ * that change without an event, such as likes and RSVPs.
+ */
+export function useRefreshOnScreen(conversation: number, box: RefObject<Element | null>, refetch: () => unknown): void {
+  const refresh = () => {
+    const { top = 0, bottom = 0 } = box.current?.getBoundingClientRect() ?? {};
+    if (bottom > 0 && top < innerHeight && !box.current!.closest('[inert]')) throttled(() => void refetch(), box);
+  };
+  usePolling(refresh, connected.value, dialog(conversation)?.info?.large ? largePollInterval : pollInterval);
+}
 
 interface Options<T> extends QueryOptions<T> {
   /** Hides the progress and the error, for a detail or for a screen that shows them itself. */
@@ -72,15 +94,7 @@ function useLoadStatus<T>(query: Query<T>, { quiet, showsRefusal }: Options<T>):
         query.error.value = undefined;
         return query.refetch();
       };
-      const load: Load = { retry: error && retry };
-      const show = () => {
-        unfinishedLoads.value = [...unfinishedLoads.peek(), load];
-      };
-      const timer = setTimeout(show, error ? 0 : progressDelay);
-      return () => {
-        clearTimeout(timer);
-        unfinishedLoads.value = unfinishedLoads.peek().filter((other) => other !== load);
-      };
+      return showLoad({ retry: error && retry });
     });
   }, [query]);
 }

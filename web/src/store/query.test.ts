@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { createAction } from './action.ts';
+import { showLoad, unfinishedLoads } from './loads.ts';
 import { createQuery, retryDelay } from './query.ts';
 
 const transient = Object.assign(new Error('busy'), { retryable: true });
@@ -51,4 +52,18 @@ test('a double tap starts an action once, and a failed action can be started aga
   expect(action.error.value).toBe('refused');
   expect(await action.run(task)).toBe('done');
   expect([action.busy.value, action.error.value]).toEqual([false, '']);
+});
+
+test('only a slow load shows progress, until it ends', () => {
+  vi.useFakeTimers();
+  const slow = {};
+  const endSlow = showLoad(slow);
+  const endFast = showLoad({});
+  vi.advanceTimersByTime(500);
+  endFast();
+  expect(unfinishedLoads.value).toEqual([]);
+  vi.advanceTimersByTime(500);
+  expect(unfinishedLoads.value).toEqual([slow]);
+  endSlow();
+  expect(unfinishedLoads.value).toEqual([]);
 });

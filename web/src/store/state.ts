@@ -30,6 +30,7 @@ export const dialog = (conversation: number) =>
 
 /** nameOf returns a user's display name, preferring the saved contact name. */
 export const nameOf = (p: Person) => whole(p.contact_name) || ownName(p);
-/** ownName returns a user's profile name, falling back to their username or ID. */
-export const ownName = (p: Person) => (p.gone ? t.deletedAccount : whole(p) || p.username || p.user_id);
+/** ownName returns a user's profile name, falling back to their username or ID. It is '…' until their card loads. */
+export const ownName = (p: Person) =>
+  p.gone ? t.deletedAccount : whole(p) || p.username || (p.receivedAt ? p.user_id : '…');
 const whole = (name?: ContactName) => [name?.first_name, name?.last_name].filter(Boolean).join(' ');

@@ -1,9 +1,9 @@
-// Loads a component on first render. Nothing is shown while it loads, and an error is shown if loading
-// fails.
+// Loads a component on first render. A slow load shows progress, and a failed one shows an error.
 
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { showLoad } from '../store/loads.ts';
 import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
@@ -12,7 +12,7 @@ interface Props<M, K extends keyof M> {
   load: () => Promise<M>;
   name: K;
   props?: M[K] extends ComponentType<infer P> ? P : never;
-  quiet?: boolean; // Hides the load error, for components too small to display it.
+  quiet?: boolean; // Hides the progress and the error, for components too small to display it.
 }
 
 export function Lazy<M extends Record<string, unknown>, K extends keyof M & string>({
@@ -24,8 +24,11 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
   const key = `${name}`;
   const failed = useSignal(false);
   useEffect(() => {
-    if (!loaded.value.has(key))
-      load().then(
+    if (loaded.value.has(key)) return;
+    const hideProgress = quiet ? undefined : showLoad({});
+    load()
+      .finally(hideProgress)
+      .then(
         (m) => {
           loaded.value = new Map(loaded.value).set(key, m[name] as ComponentType);
         },
@@ -33,6 +36,7 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
           failed.value = true;
         },
       );
+    return hideProgress;
   }, [key]);
   const Screen = loaded.value.get(key) as ComponentType<object> | undefined;
   if (Screen) return <Screen {...(props ?? {})} />;
@@ -41,6 +45,10 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
       <Icon name="warn" />
       <h2>{t.notLoaded}</h2>
       <p class="small soft">{t.notLoadedWhy}</p>
+      {/* Browsers remember a failed import until the page reloads. */}
+      <button class="button" onClick={() => location.reload()}>
+        {t.reload}
+      </button>
     </div>
   ) : null;
 }

@@ -23,7 +23,7 @@ import { chatSearch, openChatSearch } from '../../store/chat-search.ts';
 import { showsResults } from '../../store/search.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
 import { may } from '../../store/permissions.ts';
-import { useAutoDelete } from '../../components/autodelete.ts';
+import { isTimerLonger, useAutoDelete } from '../../components/autodelete.ts';
 import { selectedIn } from '../../messaging/messages/selection.ts';
 import { Composer } from '../../messaging/messages/composer.tsx';
 import { History } from '../../messaging/messages/history.tsx';
@@ -133,6 +133,14 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {d.side && <Lazy load={side} name="RequestBar" props={{ dialog: d }} />}
       {!d.side && d.state?.request_pending && (
         <Lazy load={side} name="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
+      )}
+      {seconds !== undefined && isTimerLonger(conversation, seconds) && hasComposer(d) && !isSecret(conversation) && (
+        <Lazy
+          load={() => import('../../messaging/messages/timer-notice.tsx')}
+          name="TimerNotice"
+          props={{ conversation, seconds }}
+          quiet
+        />
       )}
       {composerNotices.render(d)}
       {unsentDrafts.value.has(conversation) && (

@@ -14,9 +14,9 @@ import { Quote } from '../../messaging/messages/bubble.tsx';
 import { draftIn } from '../../store/drafts.ts';
 import { toAsk } from '../../route.ts';
 import { isAssistant, moderates, type Dialog } from '../../store/dialog.ts';
-import type { Message } from '@kith/sdk/log';
-import { lastError } from '../../store/outbox.ts';
-import { me, nameOf, person } from '../../store/state.ts';
+import { find, type Message } from '@kith/sdk/log';
+import { enqueue, lastError, pending } from '../../store/outbox.ts';
+import { dialog, log, me, nameOf, person } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { parseAnswer, citationsIn } from './markdown.ts';
 import { streamingAnswers, stop, useStreamingAnswers } from './streaming.ts';
@@ -25,6 +25,8 @@ import type { PartialAnswer } from './chunks.ts';
 import { Prose } from './prose.tsx';
 import { handoverMs, Receipt, useReceipt } from './receipt.tsx';
 import { strings } from './strings.ts';
+import { may } from '../../store/permissions.ts';
+import { SlowHint } from '../../ui/slow-hint.tsx';
 
 /** Recently streamed text, keyed by conversation and question, for reuse by the completed message. */
 const watched = new Map<string, string>();
@@ -95,6 +97,7 @@ function StreamingAnswer({
                   <i />
                   <i />
                 </p>
+                <SlowHint />
               </Text>
             )}
           </div>
@@ -175,6 +178,9 @@ export function GeneratedMessage({
           askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined}
         />
       )}
+      {own && retriableEndings.includes(ending!) && (
+        <AskAgain conversation={conversation} question={question} answer={seq} />
+      )}
       {care && ending !== 'SELF_HARM' && <CrisisNotice title={strings.inCase} />}
     </>
   );
@@ -190,6 +196,31 @@ export function GeneratedMessage({
         </Text>
       )}
     </div>
+  );
+}
+
+const retriableEndings: GeneratedEnding[] = ['FAILED', 'SILENT', 'TOO_LONG', 'UNREVIEWED'];
+
+/** AskAgain sends the user's question again, while its failed answer is the chat's last message. */
+function AskAgain({ conversation, question, answer }: { conversation: number; question: number; answer: number }) {
+  const d = dialog(conversation);
+  const { by, body } = find(log(conversation).value, question) ?? {};
+  const isSending = pending('Messages.Send', conversation).length > 0;
+  if (!d || d.state?.last?.seq !== answer || by !== me.value || !body?.content || isSending || !may(d, 'send'))
+    return null;
+  const reply = body.reply_to ? { seq: body.reply_to } : undefined;
+  const ask = () =>
+    void enqueue(
+      'Messages.Send',
+      { conversation_id: conversation, content: body.content, reply },
+      { afterSeq: answer },
+    );
+  return (
+    <p>
+      <button class="button little" tabIndex={-1} onClick={ask}>
+        {t.tryAgain}
+      </button>
+    </p>
   );
 }
 

@@ -1,7 +1,6 @@
 // The consent form shown before the first question. It explains which providers receive which data.
 
-import { useSignal } from '@preact/signals';
-import { call, connected, type KithError } from '../../api/socket.ts';
+import { call, connected } from '../../api/socket.ts';
 import type { AssistantItem } from '@kith/sdk/types';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
@@ -12,6 +11,7 @@ import { assistants, catalog, purpose } from '../../store/assistants.ts';
 import { confirmTransfer } from '../../slots/cross-border.ts';
 import { useReviewers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';
+import { useAction } from '../../store/action.ts';
 
 /** askConsent opens the consent form, and calls `then` if the user agrees. */
 export const askConsent = (then?: () => void) =>
@@ -35,23 +35,17 @@ export const modelLocation = (a: AssistantItem) =>
 
 /** Consent lists every assistant, because one consent covers them all. */
 export function Consent({ done, cancel }: { done?: () => void; cancel?: () => void }) {
-  const [busy, refused] = [useSignal(false), useSignal('')];
+  const { busy, error, handler } = useAction();
   const reviewers = useReviewers();
-  const agree = async () => {
-    busy.value = true;
-    try {
-      const { consents } = await call('Consents.List', {});
-      const consent = consents?.find((c) => c.purpose === purpose);
-      if (await confirmTransfer(consent)) {
-        await call('Consents.Give', { request_id: randomId(), purpose, version: consent?.version });
-        catalog.refresh();
-        done?.();
-      }
-    } catch (error) {
-      refused.value = (error as KithError).message;
+  const agree = handler(async () => {
+    const { consents } = await call('Consents.List', {});
+    const consent = consents?.find((c) => c.purpose === purpose);
+    if (await confirmTransfer(consent)) {
+      await call('Consents.Give', { request_id: randomId(), purpose, version: consent?.version });
+      catalog.refresh();
+      done?.();
     }
-    busy.value = false;
-  };
+  });
   return (
     <div class="consent">
       <ul class="points">
@@ -85,9 +79,9 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
       <p class="small soft">
         {strings.mayErr} {strings.withdrawAnyTime}
       </p>
-      {refused.value && (
+      {error && (
         <p class="small error-text" role="alert">
-          {refused.value}
+          {error}
         </p>
       )}
       <footer class="form-actions">
@@ -98,7 +92,7 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         )}
         <button
           class="button main"
-          disabled={busy.value || !connected.value || !assistants().length || reviewers === undefined}
+          disabled={busy || !connected.value || !assistants().length || reviewers === undefined}
           onClick={() => void agree()}
         >
           {strings.agree}

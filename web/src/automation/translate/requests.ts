@@ -43,6 +43,11 @@ onEvent((event) => {
  */
 let free = 2;
 const waiting: (() => void)[] = [];
+
+/** The numbers of requests that have taken a slot, and that have freed it. */
+export const startedCount = signal(0);
+export const endedCount = signal(0);
+
 /** requestTimeout (ms) exceeds the server's limits: 10 minutes for the model and 2 for moderation. */
 const requestTimeout = 13 * 60_000;
 /** The number of retries after a rate limit error, and the delay between them in ms. */
@@ -50,25 +55,27 @@ const [pauses, pause] = [5, 1500];
 
 /**
  * fetchResult translates a message, or transcribes it if `to` is empty. Queued requests run newest first,
- * because the newest are most likely on screen.
+ * because the newest are most likely on screen. Aborting frees the request's slot.
  */
 export async function fetchResult(
   place: { conversation_id: number; seq: number },
   to: string,
   automatic: boolean,
   wanted: () => boolean,
+  abort: AbortSignal,
 ): Promise<TranslateResponse | undefined> {
   if (free > 0) free--;
   else
     await new Promise<void>((resolve) => {
       waiting.push(resolve);
     });
+  startedCount.value++;
   try {
     for (let n = 0; wanted(); n++) {
       try {
         return await (to
-          ? httpCall('Translations.Translate', { ...place, language: to, automatic }, requestTimeout)
-          : httpCall('Translations.Transcribe', place, requestTimeout));
+          ? httpCall('Translations.Translate', { ...place, language: to, automatic }, requestTimeout, abort)
+          : httpCall('Translations.Transcribe', place, requestTimeout, abort));
       } catch (error) {
         if ((error as KithError).code !== 'exhausted' || n === pauses) throw error;
         await new Promise((resolve) => {
@@ -78,6 +85,7 @@ export async function fetchResult(
     }
     return undefined;
   } finally {
+    endedCount.value++;
     const next = waiting.pop();
     if (next) next();
     else free++;

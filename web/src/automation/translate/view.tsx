@@ -8,12 +8,13 @@ import { captionOf } from '../../store/message-content.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { t } from '../../i18n/index.ts';
 import { toggle } from './consent.tsx';
-import { fetchResult, results } from './requests.ts';
-import { targetLanguage } from './state.ts';
+import { endedCount, fetchResult, results, startedCount } from './requests.ts';
+import { requestKey, targetLanguage } from './state.ts';
 import './translate.css';
 import { strings } from './strings.ts';
 import { languageName } from '../../i18n/language-name.ts';
 import { labels } from './labels.ts';
+import { SlowHint } from '../../ui/slow-hint.tsx';
 
 export { toggle };
 
@@ -45,11 +46,12 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
   useEffect(() => {
     if (!has || result || paused) return;
     let [here, seen, busy] = [true, false, false];
+    const request = new AbortController();
     const wanted = () => here && (seen || chosen);
     const ask = async () => {
       busy = true;
       try {
-        const got = await fetchResult({ conversation_id: conversation, seq }, to, !chosen, wanted);
+        const got = await fetchResult({ conversation_id: conversation, seq }, to, !chosen, wanted, request.signal);
         busy = false;
         if (got && here) {
           results.set(source, { ...got, into: to });
@@ -77,6 +79,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
     sight.observe(box.current!.parentElement!);
     return () => {
       here = false;
+      request.abort();
       sight.disconnect();
     };
   }, [content, to, chosen, paused, turn.value]);
@@ -111,7 +114,11 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
             <i />
             <i />
           </span>{' '}
-          {words.working}
+          {words.working}{' '}
+          <button onClick={() => void toggle(requestKey({ conversation_id: conversation }, seq, audio))}>
+            {t.cancel}
+          </button>
+          <SlowHint />
         </p>
       )}
       {(result ?? failed.value) &&
@@ -159,6 +166,7 @@ export function TranslationBanner({ conversation }: { conversation: number }) {
       <Icon name={stopped.value ? 'warn' : 'globe'} small />
       <span class="refused soft" role="status">
         {stopped.value || strings.translating}
+        {startedCount.value > endedCount.value && <SlowHint key={endedCount.value} />}
       </span>
       {stopped.value ? (
         <button

@@ -1,6 +1,5 @@
 // The sheet that creates or edits an ad.
 
-import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { randomId } from '../../api/session.ts';
 import { call, connected } from '../../api/socket.ts';
@@ -18,6 +17,7 @@ import { maxHashes } from './audience.ts';
 import { ownAds } from './own.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
+import { useAction } from '../../store/action.ts';
 
 /** The server's limits, in characters. */
 const maxLengths = { advertiser: 40, text: 160, url: 2048 };
@@ -33,26 +33,18 @@ export function AdForm({ item }: { item?: AdItem }) {
   const form = `ad ${item?.campaign_id ?? 'new'}`;
   const ad = useDraft<Ad>(form, 'ad', item?.ad ?? {}, Boolean(item));
   const viewers = useDraft(form, 'viewers', 1000);
-  const error = useSignal('');
-  const busy = useSignal(false);
+  const { busy, error, handler } = useAction();
   const request_id = useMemo(randomId, [ad.value, viewers.value]);
   const allCountries = useMemo(() => countries().filter(([code]) => !unmatchedRegions.includes(code)), []);
   const change = (fields: Ad) => {
     ad.value = { ...ad.value, ...fields };
   };
-  const submit = async (e: Event) => {
-    e.preventDefault();
-    busy.value = true;
-    try {
-      if (item) await call('Ads.Edit', { request_id, campaign_id: item.campaign_id, ad: ad.value });
-      else await call('Ads.Create', { request_id, ad: ad.value, max_viewers: viewers.value });
-      clearDraft(form);
-      closeSheet();
-    } catch (failure) {
-      error.value = (failure as Error).message || t.offline;
-    }
-    busy.value = false;
-  };
+  const submit = handler(async () => {
+    if (item) await call('Ads.Edit', { request_id, campaign_id: item.campaign_id, ad: ad.value });
+    else await call('Ads.Create', { request_id, ad: ad.value, max_viewers: viewers.value });
+    clearDraft(form);
+    closeSheet();
+  });
   const field = (name: keyof typeof maxLengths) => ({
     required: true,
     dir: 'auto' as const,
@@ -126,13 +118,13 @@ export function AdForm({ item }: { item?: AdItem }) {
         </ul>
         {item?.status === 'RUNNING' && <p class="small soft">{strings.editHint}</p>}
         <p class="small error-text" role="alert">
-          {error.value}
+          {error}
         </p>
         <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>
-          <button class="button main" disabled={busy.value || !connected.value}>
+          <button class="button main" disabled={busy || !connected.value}>
             {t.save}
           </button>
         </footer>

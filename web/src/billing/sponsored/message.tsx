@@ -5,7 +5,6 @@ import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../../api/http.ts';
 import { connected } from '../../api/socket.ts';
 import type { RecordSponsoredRequestAction, SponsoredMessage } from '@kith/sdk/types';
-import { t } from '../../i18n/index.ts';
 import { hostOf } from '@kith/sdk/rich-text/spans';
 import { premium } from '../../store/premium.ts';
 import { toSettings } from '../../route.ts';
@@ -90,8 +89,9 @@ function WhyThisAd(props: Props) {
     try {
       await record(props, action);
       cache.value = new Map([...cache.value].filter(([, { ad }]) => ad?.campaign_id !== campaign_id));
+      if (action === 'REPORT') lastError.value = strings.reported;
     } catch (error) {
-      lastError.value = (error as Error).message || t.offline;
+      lastError.value = (error as Error).message;
     }
   };
   return (

@@ -5,16 +5,7 @@ import { mayBeSent } from '@kith/sdk';
 import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';
-import {
-  hasPosts,
-  isMuted,
-  isSaved,
-  isService,
-  isUnread,
-  isMissedCall,
-  type Dialog,
-  type Folder,
-} from '../../store/dialog.ts';
+import { hasPosts, isMuted, isSaved, isService, isUnread, type Dialog } from '../../store/dialog.ts';
 import { archived, chats, me, nameOf, person, requests } from '../../store/state.ts';
 import type { Message } from '@kith/sdk/log';
 import { pending } from '../../store/outbox.ts';
@@ -52,6 +43,8 @@ import { unsentDrafts } from '../../store/unsent-drafts.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
 import { Lock } from '../../components/lock.tsx';
 import { chatListButtons, chatListNotices, chatListPlaceholders } from '../../slots/chat-list.ts';
+import { currentPlace, openPlace } from './place.ts';
+import { missedCallFrom } from '../../store/missed-calls.ts';
 
 const kinds = {
   all: () => true,
@@ -64,19 +57,18 @@ type Kind = keyof typeof kinds;
 
 export function Chats() {
   const tab = remembered<Kind | number>('chats tab', 'all'); // A built-in filter or a folder ID.
-  const chosen = remembered<Extract<Folder, 'chats' | 'archive' | 'requests'>>('chats place', 'chats');
   const sizes = {
     chats: chats.value.length,
     archive: archived.value.length,
     requests: requests.value.length + invitations.value.length,
   };
-  const place = sizes[chosen.value] ? chosen.value : 'chats'; // Leave a folder when it becomes empty.
+  const place = sizes[currentPlace.value] ? currentPlace.value : 'chats'; // Leave a folder when it becomes empty.
   useEffect(() => {
-    chosen.value = place; // Otherwise, the next request would reopen the folder.
+    currentPlace.value = place; // Otherwise, the next request would reopen the folder.
   }, [place]);
   const folders = (place === 'chats' && folderList.value.folders) || [];
   const folder = folders.find((f) => f.folder_id === tab.value);
-  const tabs: Kind[] = folders.length ? ['all'] : (Object.keys(kinds) as Kind[]); // Folders replace the built-in filters.
+  const tabs = Object.keys(kinds) as Kind[];
   const kind = tabs.find((k) => k === tab.value) ?? 'all';
   const shown = showsResults.value
     ? named()
@@ -87,17 +79,22 @@ export function Chats() {
     showsResults.value ? `search ${searchText.value} ${JSON.stringify(filters.value)}` : `${place} ${tab.value}`,
   );
   const toArchive = place === 'chats' && !showsResults.value && !folder && kind === 'all' && sizes.archive > 0;
+  const kindTab = (k: Kind) => (
+    <button
+      key={k}
+      aria-pressed={!folder && kind === k}
+      onClick={() => {
+        tab.value = k;
+      }}
+    >
+      {t.kinds[k]}
+    </button>
+  );
   return (
     <section class="side" aria-label={t.chats}>
       <header class="bar">
         {place !== 'chats' && (
-          <button
-            class="icon back"
-            aria-label={t.back}
-            onClick={() => {
-              chosen.value = 'chats';
-            }}
-          >
+          <button class="icon back" aria-label={t.back} onClick={() => openPlace('chats')}>
             <Icon name="back" />
           </button>
         )}
@@ -114,17 +111,7 @@ export function Chats() {
       {searching.value && <Lazy load={() => import('../../messaging/search/filters.tsx')} name="SearchFilters" quiet />}
       {place !== 'requests' && !showsResults.value && (
         <div class="tabs" role="group" aria-label={t.whichChats}>
-          {tabs.map((k) => (
-            <button
-              key={k}
-              aria-pressed={!folder && kind === k}
-              onClick={() => {
-                tab.value = k;
-              }}
-            >
-              {t.kinds[k]}
-            </button>
-          ))}
+          {kindTab('all')}
           {folders.map((f) => (
             <FolderTab
               key={f.folder_id}
@@ -135,16 +122,12 @@ export function Chats() {
               }}
             />
           ))}
+          {tabs.slice(1).map(kindTab)}
         </div>
       )}
       {!searching.value && chatListNotices.render()}
       {place === 'chats' && !showsResults.value && sizes.requests > 0 && (
-        <RequestsRow
-          count={sizes.requests}
-          show={() => {
-            chosen.value = 'requests';
-          }}
-        />
+        <RequestsRow count={sizes.requests} show={() => openPlace('requests')} />
       )}
       {place === 'chats' && !showsResults.value && unsentDrafts.value.size > 0 && (
         <Lazy load={() => import('../../components/unsent-text.tsx')} name="UnsentDraftRows" quiet />
@@ -160,17 +143,11 @@ export function Chats() {
           )}
           {toArchive && (
             <li>
-              <button
-                class="archived"
-                data-item
-                tabIndex={-1}
-                onClick={() => {
-                  chosen.value = 'archive';
-                }}
-              >
+              <button class="archived" data-item tabIndex={-1} onClick={() => openPlace('archive')}>
                 <Icon name="box" />
                 {t.archive}
-                <span class="faint small">{formatNumber(sizes.archive)}</span>
+                <span class="faint small grow">{formatNumber(sizes.archive)}</span>
+                <UnreadChats among={archived.value} />
               </button>
             </li>
           )}
@@ -212,19 +189,24 @@ function RequestsRow({ count, show }: { count: number; show: () => void }) {
   );
 }
 
-/** FolderTab shows a folder's number of unread chats. The badge is gray if all of them are muted. */
 function FolderTab({ folder, selected, select }: { folder: ChatFolder; selected: boolean; select: () => void }) {
-  const unread = chatsIn(folder).filter(hasUnread);
   return (
     <button class="truncate" aria-pressed={selected} onClick={select}>
       {folder.name}
-      {unread.length > 0 && (
-        <span class={`badge${unread.every((d) => isMuted(d)) ? ' quiet' : ''}`}>
-          {formatNumber(unread.length)}
-          <span class="sr"> {t.unreadWord}</span>
-        </span>
-      )}
+      <UnreadChats among={chatsIn(folder)} />
     </button>
+  );
+}
+
+/** UnreadChats shows the number of unread chats. The badge is gray if all of them are muted. */
+function UnreadChats({ among }: { among: readonly Dialog[] }) {
+  const unread = among.filter(hasUnread);
+  if (!unread.length) return null;
+  return (
+    <span class={`badge${unread.every((d) => isMuted(d)) ? ' quiet' : ''}`}>
+      {formatNumber(unread.length)}
+      <span class="sr"> {t.unreadWord}</span>
+    </span>
   );
 }
 
@@ -343,7 +325,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
           <PreviewLine dialog={d} last={last} here={here} />
           {threads.length > 0 && (
             <span
-              class="badge"
+              class={quiet ? 'badge quiet' : 'badge'}
               role="img"
               title={t.unreadThreads(threads.length)}
               aria-label={t.unreadThreads(threads.length)}
@@ -411,6 +393,6 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
         <bdi>{last.body.imported ? t.importedName(by) : by}</bdi>:{' '}
       </b>
     ),
-    last.by !== me.value && isMissedCall(last.body.content?.call) ? t.missedCall : <PreviewText message={last.body} />,
+    missedCallFrom(d, last.by, last.body.content?.call) ? t.missedCall : <PreviewText message={last.body} />,
   );
 }

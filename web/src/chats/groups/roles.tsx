@@ -1,6 +1,5 @@
 // The list and editor for custom roles.
 
-import { useSignal } from '@preact/signals';
 import type { CustomRole, GetGroupResponse } from '@kith/sdk/types';
 import { Icon } from '../../ui/icons.tsx';
 import { Select, RowLabel } from '../../ui/rows.tsx';
@@ -11,6 +10,7 @@ import { rightNames, roleSummary } from './moderation.tsx';
 import { allRights, difference, applicableRights, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
+import { useAction } from '../../store/action.ts';
 
 export function CustomRoles({ group }: { group: GetGroupResponse }) {
   return (
@@ -50,25 +50,19 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
   const conversation_id = group.conversation_id!;
   const form = `role ${conversation_id} ${old.id ?? 0}`;
   const role = useDraft(form, 'role', old, true);
-  const busy = useSignal(false);
-  const refused = useSignal('');
+  const { busy, error, handler } = useAction();
   const { name = '', allows = [], denies = [] } = role.value;
   const set = (right: Right) => (to: string) => {
     const now = (list: typeof allows, has: boolean) => [...list.filter((r) => r !== right), ...(has ? [right] : [])];
     role.value = { ...role.value, allows: now(allows, to === 'allowed'), denies: now(denies, to === 'denied') };
   };
-  const save = (e: Event) => {
-    e.preventDefault();
-    busy.value = true;
+  const save = handler(() => {
     const request = { conversation_id, name, allows, denies };
-    submitDraft<unknown>(
+    return submitDraft<unknown>(
       form,
       old.id ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id }) : enqueue('Groups.CreateRole', request),
-    ).then(closeSheet, (error: Error) => {
-      busy.value = false;
-      refused.value = error.message;
-    });
-  };
+    ).then(closeSheet);
+  });
   const remove = () =>
     confirm(
       strings.deleteRoleAsk(old.name!),
@@ -109,14 +103,14 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
           ))}
         </ul>
       </form>
-      <ChangePreview group={group} from={old} to={role.value} refused={refused.value} />
+      <ChangePreview group={group} from={old} to={role.value} refused={error} />
       <footer class="form-actions">
         {old.id && (
           <button class="button bad" onClick={remove}>
             {strings.deleteRole}
           </button>
         )}
-        <button form="role" class="button main" disabled={busy.value || !name.trim()}>
+        <button form="role" class="button main" disabled={busy || !name.trim()}>
           {t.save}
         </button>
       </footer>

@@ -1,8 +1,7 @@
 // The sheet for creating a room. It also lists the rooms that the user manages, because rooms are not in
 // the chat list.
 
-import { useSignal } from '@preact/signals';
-import { call, connected, type KithError } from '../../api/socket.ts';
+import { call, connected } from '../../api/socket.ts';
 import { Avatar } from '../../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
@@ -13,11 +12,11 @@ import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { usePagedQuery } from '../../store/queries.ts';
 import { labels } from './labels.ts';
+import { useAction } from '../../store/action.ts';
 
 export function NewRoom() {
   const name = useDraft('room new', 'name', '');
-  const busy = useSignal(false);
-  const refused = useSignal('');
+  const { busy, error, handler } = useAction();
   const own = usePagedQuery(
     (cursor) => call('Rooms.Own', { cursor }).then((r) => ({ items: r.rooms ?? [], cursor: r.cursor })),
     (page) => page.items,
@@ -25,25 +24,15 @@ export function NewRoom() {
     (room) => room,
     { showsRefusal: true },
   );
-  const create = async (e: Event) => {
-    e.preventDefault();
-    busy.value = true;
-    try {
-      const { conversation_id = 0 } = await submitDraft(
-        'room new',
-        enqueue('Rooms.Create', { name: name.value.trim() }),
-      );
-      closeSheet();
-      navigate(toChat(conversation_id, 'room'));
-    } catch (error) {
-      refused.value = (error as KithError).message;
-      busy.value = false;
-    }
-  };
+  const create = handler(async () => {
+    const { conversation_id = 0 } = await submitDraft('room new', enqueue('Rooms.Create', { name: name.value.trim() }));
+    closeSheet();
+    navigate(toChat(conversation_id, 'room'));
+  });
   return (
     <Sheet title={labels.newRoom}>
       <div class="scroll rooms">
-        <form class="form" onSubmit={(e) => void create(e)}>
+        <form class="form" onSubmit={create}>
           <p class="small soft">{strings.roomDescription}</p>
           <label class="field">
             <input
@@ -57,13 +46,13 @@ export function NewRoom() {
               }}
             />
           </label>
-          {refused.value && (
+          {error && (
             <p class="small error-text" role="alert">
-              {refused.value}
+              {error}
             </p>
           )}
           <footer class="form-actions">
-            <button class="button main" disabled={busy.value || !connected.value || !name.value.trim()}>
+            <button class="button main" disabled={busy || !connected.value || !name.value.trim()}>
               {strings.open}
             </button>
           </footer>

@@ -17,6 +17,7 @@ import { searchArea, AreaFilter, AreaHint } from './area.tsx';
 import { FeedHeader } from './header.tsx';
 import { strings } from './strings.ts';
 import { labels } from './labels.ts';
+import { hasOwnPage } from '../../store/follows.ts';
 
 type Kind = keyof typeof strings.kinds;
 
@@ -40,9 +41,9 @@ export function Discover({ tag }: { tag?: string }) {
     return () => clearTimeout(timer);
   }, [typed.value]);
   const minor = isMinor();
-  const kinds = (Object.keys(strings.kinds) as Kind[]).filter(
-    (k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor),
-  );
+  const kinds = (Object.keys(strings.kinds) as Kind[])
+    .filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor))
+    .filter((k) => k !== 'PAGE' || hasOwnPage());
   const kind = kinds.find((k) => k === chosen.value);
   const placed = !minor && kind !== 'CHANNEL';
   const query: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };

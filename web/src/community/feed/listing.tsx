@@ -7,7 +7,6 @@ import type { SetListedPageRequest } from '@kith/sdk/types';
 import { RowLabel, Rows, Switch } from '../../ui/rows.tsx';
 import { parseTags } from '../../location/nearby/tags.ts';
 import { lastError } from '../../store/outbox.ts';
-import { t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { consentSetting } from '../../store/consent-setting.ts';
 import { chooseDistrict } from './area.tsx';

@@ -5,7 +5,6 @@ import type { MeetupItem } from '@kith/sdk/types';
 import { openMenu, type menuPosition } from '../../ui/menu.tsx';
 import { confirm } from '../../ui/sheet.tsx';
 import { enqueue, lastError } from '../../store/outbox.ts';
-import { t } from '../../i18n/index.ts';
 import { subscribe } from './calendar.tsx';
 import type { MeetupState } from './card.tsx';
 import { isActive } from './row.tsx';

@@ -18,6 +18,7 @@ import { openPerson } from '../../slots/people.ts';
 import { joinWithDots, isActive, now } from './row.tsx';
 import { formatStart, hour } from './times.ts';
 import { strings } from './strings.ts';
+import { usePolling } from '../../store/query.ts';
 
 /** How long before the start the server opens check-in, in ms. */
 const early = 12 * hour;
@@ -50,6 +51,7 @@ function Attendees({ g: first, renew }: MeetupState) {
     async () => (await call('Meetups.Get', { conversation_id, seq, date })).meetup!,
     (event) => affectsMeetup(event, conversation_id, seq),
   );
+  usePolling(again); // Other members' RSVPs send no event.
   const g = known.value ?? first;
   const [refused, recount] = useQuery(
     async () =>
@@ -178,6 +180,7 @@ function List({ g, state, perform }: { g: MeetupItem; state: State; perform: Run
     (event) => affectsMeetup(event, conversation_id, seq),
     (p) => p.user_id,
   );
+  usePolling(again);
   const people = list?.items ?? [];
   const unlisted =
     !g.organises &&

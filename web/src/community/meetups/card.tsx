@@ -11,7 +11,7 @@ import { menuPosition } from '../../ui/menu.tsx';
 import { MessageText } from '../../components/text/message-text.tsx';
 import { readRoute, route } from '../../route.ts';
 import { fetchAllPages } from '../../store/resource.ts';
-import { useQuery } from '../../store/queries.ts';
+import { useQuery, useRefreshOnScreen } from '../../store/queries.ts';
 import { makeTabbable } from '../tribes/common.tsx';
 import { Collapsible } from '../tribes/post.tsx';
 import { RsvpButtons, Ticket } from './rsvp.tsx';
@@ -263,7 +263,9 @@ function AttendeeSummary({ g, renew }: MeetupState) {
   );
   useEffect(() => {
     void again();
-  }, [g.member, going, g.mine?.state, g.mine?.unlisted]);
+  }, [g.member, going, waiting, g.mine?.state, g.mine?.unlisted]);
+  const box = useRef<HTMLParagraphElement & HTMLButtonElement>(null);
+  useRefreshOnScreen(conversation_id, box, () => isActive(g) && renew().then(again));
   useEffect(() => {
     if (people && people.length > going) void renew();
   }, [people]); // The count can be stale, because members get no events for each other's RSVPs.
@@ -293,10 +295,16 @@ function AttendeeSummary({ g, renew }: MeetupState) {
       </span>
     </>
   );
-  if (!g.member || !(going || maybe)) return <p class="detail attendee-summary">{said}</p>;
+  if (!g.member || !(going || maybe))
+    return (
+      <p class="detail attendee-summary" ref={box}>
+        {said}
+      </p>
+    );
   return (
     <button
       class="detail attendee-summary"
+      ref={box}
       aria-haspopup="dialog"
       title={strings.whoComes}
       onClick={() => showPeople({ g, renew })}

@@ -74,7 +74,7 @@ export function postMenu(
     at,
     strings.postMenu,
     [
-      editable && { icon: 'write', name: t.edit, act: () => void writing().then((m) => m.edit(item, renew)) },
+      editable && { icon: 'write', name: t.edit, act: () => void writing().then((m) => m.edit(item, renew, rights)) },
       mine && {
         icon: 'eye',
         name: strings.changeReaders,

@@ -2,14 +2,14 @@
 
 import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../../api/socket.ts';
-import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '@kith/sdk/types';
+import type { AlbumItem, AudienceItem, Content, PostItem, Readers, ReadersKind } from '@kith/sdk/types';
 import { PreviewBar, useDraftPreview } from '../../messaging/cards/draft-preview.tsx';
-import { itemsOf, takesCaption, withCaption, textOf } from '../../store/message-content.ts';
+import { isHosted, refOf, takesCaption, withCaption, textOf } from '../../store/message-content.ts';
 import { filesOf, openFilePicker } from '../../components/file-picker.ts';
 import { inspectFile, type PickedFile } from '../../messaging/files/inspect.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { useObjectUrl } from '../../messaging/files/common.tsx';
-import { asItem, enqueueWithFiles } from '../../messaging/files/send.ts';
+import { asItem, enqueueWithFiles, type AddFile } from '../../messaging/files/send.ts';
 import { strings as ofFiles } from '../../messaging/files/strings.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { Select } from '../../ui/rows.tsx';
@@ -32,6 +32,8 @@ import { readersOf } from './post.tsx';
 import { withHashtags } from './tags.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
+import { isOffered } from './audiences.ts';
+import { useFile } from '../../messaging/files/fetch.ts';
 
 /** These match the server's limits. */
 const [longest, maxImages, mostChosen] = [5000, 9, 100];
@@ -83,21 +85,26 @@ export async function openPostEditor(d: Dialog, rights: Rights, { files = [], po
 }
 
 /** addImages attaches images to the draft. It also accepts videos if the user has the SEND_VIDEOS right. */
-async function addImages(draft: Signal<Draft>, rights: Rights, files: File[]) {
+async function addImages<D extends Pick<Draft, 'images' | 'wrong'>>(
+  draft: Signal<D>,
+  rights: Rights,
+  files: File[],
+  room = maxImages,
+) {
   if (!files.length) return;
   const all = await Promise.all(files.slice(0, maxImages + 1).map(inspectFile));
   const videos = rights.includes('SEND_VIDEOS');
   const fits = (f: PickedFile) => f.kind === 'image' || (f.kind === 'video' && videos);
   const images = [...draft.value.images, ...all.filter(fits)];
   const wrong =
-    images.length > maxImages
+    images.length > room
       ? strings.maxImages(maxImages)
       : all.every(fits)
         ? undefined
         : videos
           ? strings.noMedia
           : ofFiles.noImage;
-  draft.value = { ...draft.value, images: images.slice(0, maxImages), wrong };
+  draft.value = { ...draft.value, images: images.slice(0, room), wrong };
 }
 
 /** addressOf prepends "https://" to a URL that has no scheme. */
@@ -264,6 +271,34 @@ function Preview({ of: { file, kind, poster, duration_ms }, remove }: { of: Pick
   );
 }
 
+/** SavedPreview is like Preview, for a photo or video that the post already has. */
+function SavedPreview({
+  of,
+  post,
+  number,
+  remove,
+}: {
+  of: AlbumItem;
+  post: PostItem;
+  number: number;
+  remove: () => void;
+}) {
+  const ref = (of.image ?? of.video?.poster)?.media?.ref;
+  const { url } = useFile(
+    isHosted(ref) ? { ref, conversation_id: post.conversation_id, seq: post.seq } : undefined,
+    'small',
+  );
+  const name = `${of.video ? t.video : t.photo} ${number}`;
+  return (
+    <li class="tile">
+      {url && <img src={url} alt={name} />}
+      <button type="button" class="icon" aria-label={ofFiles.remove(name)} onClick={remove}>
+        <Icon name="x" small />
+      </button>
+    </li>
+  );
+}
+
 /**
  * Audience selects who can see a post and explains the selection. A user who can no longer post can still
  * choose "Only you".
@@ -284,7 +319,7 @@ export function Audience({
     () => false,
   );
   const kind = readers.kind ?? 'MEMBERS';
-  const all: AudienceItem[] = offered ?? [{ kind: 'ONLY_ME' }];
+  const all: AudienceItem[] = offered?.filter(isOffered) ?? [{ kind: 'ONLY_ME' }];
   const now = all.find((a) => a.kind === kind);
   const among = (now ? all : [{ kind }, ...all]).map(
     (a) => [a.kind!, strings.readers[readersOf(a.kind, page)]] as const,
@@ -395,35 +430,83 @@ export function OnWebNote({ conversation_id = 0, seq }: { conversation_id?: numb
 }
 
 /**
- * edit opens the editor for a post's text. If the server rejects the edit, the editor reopens with the
+ * edit opens the editor for a post's text and photos. If the server rejects the edit, the editor reopens with the
  * user's changes.
  */
-export function edit(item: PostItem, renew: () => Promise<void>) {
+export function edit(item: PostItem, renew: () => Promise<void>, rights: Rights = []) {
   const { conversation_id = 0, seq = 0, content: old = {} } = item;
   const form = `post ${conversation_id} ${seq}`;
   const Edit = () => {
     const draft = useDraft(form, 'text', toMarkdown(textOf(old)), true);
-    const ready = Boolean(draft.value.text.trim() || itemsOf(old).length || old.post?.link || takesCaption(old));
+    const kept = useDraft(form, 'items', old.post?.items ?? [], true);
+    const added = useDraft<Pick<Draft, 'images' | 'wrong'>>(form, 'added', { images: [] });
+    const { images, wrong } = added.value;
+    const ready = Boolean(
+      draft.value.text.trim() || kept.value.length || images.length || old.post?.link || takesCaption(old),
+    );
+    const pick = () =>
+      openFilePicker(
+        media(rights),
+        true,
+        (files) => void addImages(added, rights, files, maxImages - kept.value.length),
+      );
     const submit = (e: Event, parse = parseMarkdown) => {
       e.preventDefault();
       if (!ready) return;
       closeSheet();
       const words = withHashtags(parse(draft.value));
-      const content: Content = old.post
-        ? { post: { ...old.post, text: words.text ? words : undefined } }
-        : old.text
-          ? { text: words }
-          : withCaption(old, words);
-      submitDraft(form, enqueue('Messages.Edit', { conversation_id, seq, content })).then(renew, () => openSheet(Edit));
+      const request = (add?: AddFile) => {
+        const items = [...kept.value, ...images.map((p) => asItem(p, add!))];
+        const post = { ...old.post, text: words.text ? words : undefined, items: items.length ? items : undefined };
+        const content: Content = old.post ? { post } : old.text ? { text: words } : withCaption(old, words);
+        return { conversation_id, seq, content };
+      };
+      const edited = images.length ? enqueueWithFiles('Messages.Edit', request) : enqueue('Messages.Edit', request());
+      submitDraft(form, edited).then(renew, () => openSheet(Edit));
     };
     return (
       <Sheet title={strings.editPost}>
         <form class="form fixed editing-form" onSubmit={submit}>
           <div class="scroll">
             <Text conversation={conversation_id} draft={draft} submit={submit} />
+            {kept.value.length + images.length > 0 && (
+              <ul class="previews">
+                {kept.value.map((one, index) => (
+                  <SavedPreview
+                    key={refOf(one)}
+                    of={one}
+                    post={item}
+                    number={index + 1}
+                    remove={() => {
+                      kept.value = kept.value.filter((other) => other !== one);
+                    }}
+                  />
+                ))}
+                {images.map((p) => (
+                  <Preview
+                    key={p.file}
+                    of={p}
+                    remove={() => {
+                      added.value = { images: images.filter((other) => other !== p) };
+                    }}
+                  />
+                ))}
+              </ul>
+            )}
+            {wrong && (
+              <p class="small error-text" role="alert">
+                {wrong}
+              </p>
+            )}
           </div>
           <OnWebNote conversation_id={conversation_id} seq={seq} />
           <footer class="form-actions">
+            {old.post && rights.includes('SEND_IMAGES') && (
+              <button type="button" class="button plain" onClick={pick}>
+                <Icon name="photo" small />
+                {rights.includes('SEND_VIDEOS') ? strings.addMedia : strings.addImages}
+              </button>
+            )}
             <button class="button main" disabled={!ready} onContextMenu={unformattedMenu(submit)}>
               {t.save}
             </button>
@@ -440,11 +523,15 @@ export const changeReaders = (
   renew: () => Promise<void>,
 ) =>
   openSheet(() => {
-    const readers = useSignal(old);
+    const form = `post readers ${conversation_id} ${seq}`;
+    const readers = useDraft(form, 'readers', old, true);
     const submit = (e: Event) => {
       e.preventDefault();
       closeSheet();
-      enqueue('Posts.Change', { conversation_id, seq, readers: readers.value }).then(renew, () => {}); // The outbox shows the error in a toast.
+      submitDraft(form, enqueue('Posts.Change', { conversation_id, seq, readers: readers.value })).then(
+        renew,
+        () => {},
+      ); // The outbox shows the error in a toast.
     };
     return (
       <Sheet title={strings.changeReaders}>

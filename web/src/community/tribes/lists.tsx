@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { call, type KithError } from '../../api/socket.ts';
-import type { PostItem, PostNotice } from '@kith/sdk/types';
+import type { CommentItem, PostItem, PostNotice } from '@kith/sdk/types';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { Rows, Switch } from '../../ui/rows.tsx';
@@ -16,7 +16,7 @@ import { outbox, enqueue, lastError, type OutboxItem } from '../../store/outbox.
 import { dialog } from '../../store/state.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
 import { activity, tribeNotices, unhidden, unreadNotices } from '../../store/tribe-activity.ts';
-import { useQuery } from '../../store/queries.ts';
+import { affectsVisibility, useQuery } from '../../store/queries.ts';
 import { favourites, keyOf } from './state.ts';
 import { EmptyState, toPost, TribeAvatar } from './common.tsx';
 import { authorOf, PostLoader, FailedItems, usePost } from './post.tsx';
@@ -151,6 +151,22 @@ function TribeNotice({
   );
 }
 
+/** useComment returns a post's comment, or undefined while it loads or if the user cannot read it. */
+function useComment({ conversation_id = 0, seq }: PostItem, from?: number): CommentItem | undefined {
+  const first = async (parent?: number) =>
+    (await call('Comments.List', { conversation_id, seq, parent, from, order: 'OLDEST', limit: 1 })).comments?.[0];
+  const [comment] = useQuery(
+    async () => {
+      const top = from ? await first() : undefined;
+      const found = top && top.seq !== from ? await first(top.seq) : top;
+      return found?.seq === from && found?.content ? found : null;
+    },
+    (event) => affectsVisibility(event, conversation_id),
+    { key: `${from}`, quiet: true },
+  );
+  return comment.value ?? undefined;
+}
+
 /** PostRow is a one-row preview that links to a post, or to `comment` if set. */
 function PostRow({
   of,
@@ -166,12 +182,13 @@ function PostRow({
   children?: ComponentChildren;
 }) {
   const [{ value: item }] = usePost(of.conversation_id!, of.seq!);
+  const shown = useComment(of, comment);
   const whose = item && [authorOf(item), item.tribe].filter(Boolean).join(' · ');
   return (
     <li>
       <a href={toComment(toPost(of), comment)}>
         {item ? (
-          <PersonAvatar id={item.by ?? ''} size={36} />
+          <PersonAvatar id={(shown ?? item).by ?? ''} size={36} />
         ) : (
           <i class="avatar add gone">
             <Icon name={item === null ? 'lock' : 'clock'} />
@@ -184,8 +201,9 @@ function PostRow({
           <span class="small soft truncate" dir="auto">
             {item ? (
               <>
-                <Origin of={item} inline />
-                {previewText(item)}
+                {shown && `${authorOf(shown)}: `}
+                <Origin of={shown ?? item} inline />
+                {previewText(shown ?? item)}
               </>
             ) : item === null ? (
               strings.notForYou

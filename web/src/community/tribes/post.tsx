@@ -24,7 +24,7 @@ import { resend, pending, enqueue, uploading, type OutboxItem } from '../../stor
 import { dialog, me, nameOf, person } from '../../store/state.ts';
 import { formatShortTime, formatDateTime, formatNumber, t } from '../../i18n/index.ts';
 import { activity, samePost } from '../../store/tribe-activity.ts';
-import { affectsVisibility, useQuery, useAuthors } from '../../store/queries.ts';
+import { affectsVisibility, useQuery, useAuthors, useRefreshOnScreen } from '../../store/queries.ts';
 import { DeletedPost } from './deleted-post.tsx';
 import { favourites } from './state.ts';
 import { makeTabbable, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
@@ -36,6 +36,7 @@ import { postNotes } from '../../slots/posts.ts';
 import { strings } from './strings.ts';
 import { openPostSections, postContents } from './slots.ts';
 import { capitalize } from '../../i18n/sentence.ts';
+import { canResend } from '../../store/permissions.ts';
 
 /**
  * usePost returns a post and refetches it when it changes. If `listed` supplies the post from a list, the
@@ -97,6 +98,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
   const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
   useAuthors(conversation_id, [item, ...(item.latest ?? [])]);
   const viewed = useViewTracking(item, looked);
+  useRefreshOnScreen(conversation_id, viewed, renew);
   const kept = favourites.value.some((f) => samePost(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
     const [at, back] = [menuPosition(e), e.currentTarget as HTMLElement];
@@ -130,7 +132,11 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
         </button>
       </Author>
       <Origin of={item} />
-      <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
+      <Body
+        item={edit ? { ...item, content: edit.request.content } : item}
+        whole={Boolean(children)}
+        sending={edit?.parts && edit}
+      />
       {postNotes.render({ under: conversation_id, item })}
       {children && openPostSections.render(item, rights)}
       <footer>
@@ -452,7 +458,7 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
           {capitalize(t.sending)}
         </p>
       )}
-      {error && (
+      {canResend(sending, dialog(sending.request.conversation_id!)) && (
         <button class="button little" onClick={() => resend(id)}>
           {t.tryAgain}
         </button>

@@ -49,6 +49,8 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (c.location) return truncate(c.location.name) || t.location;
   if (c.invoice) return `${t.invoice}: ${c.invoice.title}`;
   if (c.payment_receipt) return `${t.paymentReceipt}: ${c.payment_receipt.title}`;
+  if (c.call?.outcome === 'CANCELED') return t.canceledCall;
+  if (c.call?.outcome === 'DECLINED') return t.declinedCall;
   if (c.call) return c.call.video ? t.videoCall : t.voiceCall;
   if (c.custom) return `${t.customMessage} · ${truncate(c.custom.type)}`;
   if (c.live) return t.liveLocation;

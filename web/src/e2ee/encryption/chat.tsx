@@ -143,21 +143,30 @@ export function NewMembers({ conversation }: { conversation: number }) {
   const everyone = [...new Set([...members, ...newMembers])].map(lettersOf);
   const isAmbiguous = (user: string) =>
     !lettersOf(user) || person(user).gone || everyone.filter((name) => name === lettersOf(user)).length > 1;
-  return (
-    <div class="side-note new-members small" role="status">
-      <div class="grow">
+  const list = (users: readonly string[], title: string) =>
+    users.length > 0 && (
+      <>
         <p>
           <Icon name="warn" small />
-          {strings.newMembers(newMembers.length)}
+          {title}
         </p>
         <ul tabIndex={0}>
-          {newMembers.toReversed().map((user) => (
+          {users.toReversed().map((user) => (
             <li key={user} class="truncate">
               {isAmbiguous(user) && <bdi class="soft">{user} · </bdi>}
               <b dir="auto">{lettersOf(user) ? nameOf(person(user)) : strings.unnamed}</b>
             </li>
           ))}
         </ul>
+      </>
+    );
+  const current = newMembers.filter((user) => members.includes(user));
+  const former = newMembers.filter((user) => !current.includes(user));
+  return (
+    <div class="side-note new-members small" role="status">
+      <div class="grow">
+        {list(current, strings.newMembers(current.length))}
+        {list(former, strings.formerMembers)}
       </div>
       <button class="button" onClick={() => void engine.acknowledgeMembers(conversation, newMembers).catch(showError)}>
         {strings.acknowledge}

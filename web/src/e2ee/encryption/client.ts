@@ -22,5 +22,6 @@ export const invoke = connectEngine(kith.core, state, {
   fileServer: { url: serverOrigin(), auth },
   signal: erased.signal,
   onCrash: (cause) => console.warn('encryption: restarting:', cause),
-  toError: ({ code, reason, message }) => new KithError(code, errorText(reason) ?? (toSentence(message) || t.offline), { reason }),
+  toError: ({ code, reason, message }) =>
+    new KithError(code, errorText(reason) ?? (toSentence(message ?? '') || t.offline), { reason }),
 });

@@ -1,6 +1,7 @@
 // The settings page for listing and signing out devices.
 
 import { signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import type { DeviceItem, DeviceSignIn } from '@kith/sdk/types';
 import { call, connected } from '../../api/socket.ts';
 import { session } from '../../api/session.ts';
@@ -61,6 +62,7 @@ const withHistoryWarning = (description: string) =>
   hasEncryptedChats.value ? `${description} ${t.signOutOtherEncrypted}` : description;
 
 export function Devices() {
+  useEffect(() => void fetchDevices(), []);
   const mine = devices.value?.find((d) => d.device_id === here());
   const others = devices.value?.filter((d) => d.device_id !== here()) ?? [];
   const ask = (d: DeviceItem) =>

@@ -79,6 +79,7 @@ export function List() {
           </ul>
         </section>
       ))}
+      <p class="note small soft">{strings.mayBeCloser}</p>
       {found.more && (
         <p class="note">
           <button

@@ -8,7 +8,6 @@ import { messageContents } from '../../slots/message.ts';
 import { callAnswers } from '../../slots/people.ts';
 import { privacyRuleUsers } from '../../slots/settings.ts';
 import { banners } from '../../slots/shell.ts';
-import { me } from '../../store/state.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { callsEnabled, callsLoaded } from './entry.ts';
 import './feature.css';
@@ -38,7 +37,7 @@ messageContents.add((dialog, { by, body }) => {
   return (
     record && (
       <div class="call-frame">
-        <Lazy load={loadChat} name="CallRecordMessage" props={{ dialog, record, mine: by === me.value }} quiet />
+        <Lazy load={loadChat} name="CallRecordMessage" props={{ dialog, record, by }} quiet />
       </div>
     )
   );

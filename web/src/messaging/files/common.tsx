@@ -11,6 +11,7 @@ import type { FileError } from './fetch.ts';
 import './files.css';
 import { blobsOf, cancelWithUndo } from './send.ts';
 import { strings } from './strings.ts';
+import { connected } from '../../api/socket.ts';
 
 /** decodeBase64 decodes a bytes field of an API response. */
 export const decodeBase64 = (field = '') => Uint8Array.from(atob(field), (c) => c.charCodeAt(0));
@@ -85,10 +86,14 @@ export const errorIcons: Record<FileError, IconName> = {
   damaged: 'warn',
 };
 
+/** fileErrorText explains an error. Files are not stored on the device, so offline, a failed download is expected. */
+export const fileErrorText = (error: FileError): string =>
+  error === 'failed' && !connected.value ? strings.whenOnline : strings.troubles[error];
+
 export const FileErrorLabel = ({ trouble }: { trouble: FileError }) => (
   <span class="file-error">
     <Icon name={errorIcons[trouble]} />
-    <span>{strings.troubles[trouble]}</span>
+    <span>{fileErrorText(trouble)}</span>
   </span>
 );
 

@@ -7,6 +7,7 @@ import { nativeApp } from '../../api/platform.ts';
 import { filesOf, openFilePicker } from '../../components/file-picker.ts';
 import { readDraft } from '../../components/form-drafts.ts';
 import type { Dialog } from '../../store/dialog.ts';
+import { may } from '../../store/permissions.ts';
 import { composerField } from '../../ui/keyboard.ts';
 
 const offer = async (d: Dialog, files: File[], documents = false, once = false) =>
@@ -30,8 +31,12 @@ export function useRestoredFiles(d: Dialog) {
   }, [d.conversation_id]);
 }
 
+/** mediaTypes returns the file picker's filter for the photos and videos that the user may send, or '' for neither. */
+export const mediaTypes = (d: Dialog): string =>
+  [may(d, 'send_images') && 'image/*', may(d, 'send_videos') && 'video/*'].filter(Boolean).join();
+
 export const pickFiles = (d: Dialog, documents: boolean) =>
-  openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
+  openFilePicker(documents ? '' : mediaTypes(d), true, (files) => void offer(d, files, documents));
 
 /** takePhoto opens the camera of the Kith app. */
 export async function takePhoto(d: Dialog) {
@@ -44,7 +49,7 @@ export async function takePhoto(d: Dialog) {
  * dragged over the page. If there are two composers, only the active one's `field` takes them.
  */
 export function useFileDrop(d: Dialog, takes: boolean, field: RefObject<HTMLElement | null>): boolean {
-  const isActive = () => takes && field.current === composerField();
+  const isActive = () => takes && (mediaTypes(d) !== '' || may(d, 'send_files')) && field.current === composerField();
   const depth = useSignal(0); // A counter, because each nested element fires dragenter and dragleave.
   useEffect(() => {
     const stop = new AbortController();

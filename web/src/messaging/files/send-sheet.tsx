@@ -26,6 +26,7 @@ import { strings } from './strings.ts';
 import { composerField } from '../../ui/keyboard.ts';
 import { limitHints } from '../../slots/limits.ts';
 import { pickedFilesForm, type PickedFiles } from './pick.ts';
+import { may } from '../../store/permissions.ts';
 
 /**
  * The file count is limited because each file gets a preview. The caption length matches the server's
@@ -132,12 +133,18 @@ function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDoc
     (f) => !tiles.includes(f) && (looksLikeMedia(f.file) || f.file.type.startsWith('audio/')),
   );
   const notOnce = once.value && !mayOnce; // Block sending instead of silently turning off view once.
+  const isAllowed = all.every((f) => {
+    if (!tiles.includes(f)) return may(d, 'send_files');
+    const isVideo = f.kind ? f.kind === 'video' : f.file.type.startsWith('video/');
+    return may(d, isVideo ? 'send_videos' : 'send_images');
+  });
+  const canSend = all.length > 0 && !notOnce && isAllowed;
   useEffect(() => {
     if (!offered.value.length) closeSheet();
     const parse = pendingParser.value;
     if (!parse || all.some((f) => !f.kind)) return;
     pendingParser.value = undefined;
-    if (!all.length || notOnce) return;
+    if (!canSend) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => composerField()?.focus()); // Runs after the sheet restores focus.
     clearCaption();
@@ -196,7 +203,7 @@ function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDoc
         </div>
         {(mayShow || mayBeOriginal) && (
           <ul class="rows">
-            {mayShow && (
+            {mayShow && (documents.value || may(d, 'send_files')) && (
               <Switch
                 name={strings.asDocuments}
                 on={documents.value}
@@ -227,9 +234,9 @@ function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDoc
             )}
           </ul>
         )}
-        {notOnce && (
+        {(notOnce || !isAllowed) && (
           <p class="small error-text" role="alert">
-            {strings.notOnce}
+            {notOnce ? strings.notOnce : strings.notAllowed}
           </p>
         )}
         <label class="field tall">
@@ -262,7 +269,7 @@ function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDoc
             <Icon name="plus" small />
             {strings.addMore}
           </button>
-          <button class="button main" disabled={!all.length || notOnce} onContextMenu={unformattedMenu(submit)}>
+          <button class="button main" disabled={!canSend} onContextMenu={unformattedMenu(submit)}>
             {t.send}
           </button>
         </footer>

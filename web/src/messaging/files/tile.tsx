@@ -12,7 +12,7 @@ import type { Size } from './cache.ts';
 import { attachmentPlace, isFinal, loadFile, toFileError, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { formatPlayTime } from '../../i18n/play-time.ts';
-import { FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
+import { FileErrorLabel, fileErrorText, useBlur, useOutboxUrl } from './common.tsx';
 import { isEncryptedFile, isGif, isHosted, itemsOf, maxPlayedBytes } from '../../store/message-content.ts';
 import { isCovered } from './slides.ts';
 import { strings } from './strings.ts';
@@ -99,7 +99,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
       ref={box}
       style={{ flexGrow: grow }}
       tabIndex={stop ? 0 : -1}
-      aria-label={troubled ? `${name}: ${strings.troubles[troubled]}` : name}
+      aria-label={troubled ? `${name}: ${fileErrorText(troubled)}` : name}
       aria-disabled={!message || (!open && troubled && troubled !== 'failed')}
       onClick={click}
     >

@@ -5,19 +5,20 @@ import type { Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { openMenu } from '../../ui/menu.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
-import { isThread } from '../../store/threads.ts';
+import { may } from '../../store/permissions.ts';
 import { t } from '../../i18n/index.ts';
 import { nativeApp } from '../../api/platform.ts';
 import { attachItems } from '../../slots/chat.ts';
-import { pickFiles, takePhoto } from '../files/pick.ts';
+import { mediaTypes, pickFiles, takePhoto } from '../files/pick.ts';
 
 export function attachMenu(event: Event, dialog: Dialog) {
   openMenu(event, t.add, [
-    { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
-    nativeApp?.takePhoto && { icon: 'camera', name: t.camera, act: () => void takePhoto(dialog) },
-    { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
+    mediaTypes(dialog) !== '' && { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
+    may(dialog, 'send_images') &&
+      nativeApp?.takePhoto && { icon: 'camera', name: t.camera, act: () => void takePhoto(dialog) },
+    may(dialog, 'send_files') && { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
     !isEncrypted(dialog.conversation_id) &&
-      (!isThread(dialog) || dialog.info?.custom_rights?.rights?.includes('SEND_POLLS')) && {
+      may(dialog, 'send_polls') && {
         icon: 'poll',
         name: t.poll,
         async act() {

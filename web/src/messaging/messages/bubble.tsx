@@ -28,7 +28,7 @@ import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
 import { previewText } from '../../components/text/preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
-import { HoverActions } from './quick-actions.tsx';
+import { canReact, HoverActions } from './quick-actions.tsx';
 import { Reactions } from './reactions.tsx';
 import { hostOf, maskSpoilers } from '@kith/sdk/rich-text/spans';
 import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
@@ -47,6 +47,7 @@ import { openPerson } from '../../slots/people.ts';
 import { DeletedBubble } from './deleted-bubble.tsx';
 import { opens } from './menu-handlers.ts';
 import { ThreadLink } from './thread-link.tsx';
+import { canResend } from '../../store/permissions.ts';
 
 interface BubbleProps {
   dialog: Dialog;
@@ -184,7 +185,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         </time>
         {edit ? <Icon name="clock" small /> : !imported && <Ticks read={read} />}
       </span>
-      <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor || d.former} />
+      <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor || d.former} canAdd={canReact(d)} />
       {trusted && messageButtons.render(d, message)}
       {hasThreads(d) && <ThreadLink dialog={d} seq={message.seq} />}
       <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
@@ -266,10 +267,11 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
   const { error, held, parts } = sending;
   const frame = parts && frameOf(content!);
   const text = content?.text?.text ?? captionOf(content);
+  const isResendable = canResend(sending, dialog(sending.request.conversation_id!));
   const files = () => import('../files/send.ts');
   const choose = (e: Event) =>
     openMenu(e, t.messageMenu, [
-      Boolean(error) && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
+      isResendable && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
       Boolean(error) &&
         (frame?.kind === 'media' || Boolean(content?.file && uploading(sending) && parts![0]!.mode !== 'original')) && {
           icon: 'file',
@@ -302,7 +304,7 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
         {error ? (
           <button class="retry" tabIndex={-1} onClick={choose}>
             <Icon name="warn" small />
-            {mayBeSent(sending) ? t.tryAgain : t.notSent}
+            {!isResendable ? t.wasNotSent : mayBeSent(sending) ? t.tryAgain : t.notSent}
           </button>
         ) : (
           <>

@@ -47,6 +47,7 @@ import { isThread } from '../../store/threads.ts';
 import { fetchMessage } from '../../store/fetch-message.ts';
 import { composerButtons, composerPanels } from '../../slots/chat.ts';
 import { useFileDrop, useRestoredFiles } from '../files/pick.ts';
+import { may } from '../../store/permissions.ts';
 
 interface ComposerState extends RichText {
   answers?: Message;
@@ -188,7 +189,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
     const { selectionStart: from, selectionEnd: to } = field.current!;
     put({ ...replace(begunIn(conversation), from, to, words), caret: from + words.length });
   };
-  const emojiOnly = Boolean(edits || asks);
+  const emojiOnly = Boolean(edits || asks) || !may(d, 'send_images');
   const openPanel = async (event: Event) => {
     const at = menuPosition(event);
     await (await import('./emoji-panel.tsx')).openEmojiPanel(at, field.current!, { conversation, insert, emojiOnly });
@@ -297,7 +298,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
         <Icon name="smile" />
       </button>
       {asks?.stop ||
-        (text || edits || wait || !records || asks ? (
+        (text || edits || wait || !records || asks || !may(d, 'send_voice') ? (
           <button
             key="send"
             class="icon send"

@@ -14,7 +14,7 @@ const currentTab = signal('emoji');
 interface PanelProps {
   conversation: number;
   insert: (emoji: string) => void;
-  /** Set during an edit, and in a chat that accepts only text. */
+  /** Set during an edit, and in a chat that accepts no images. */
   emojiOnly: boolean;
 }
 

@@ -11,7 +11,7 @@ import { archived, chats, log } from '../../store/state.ts';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
 import { t } from '../../i18n/index.ts';
-import { may } from '../../store/permissions.ts';
+import { may, maySend } from '../../store/permissions.ts';
 import { ChatChecklist } from '../../components/chat-checklist.tsx';
 import { asText } from '../../components/text/entities.ts';
 import { parseMarkdown } from '../../components/text/markdown.ts';
@@ -21,11 +21,15 @@ import { openSavedChat, savedDialog, withSavedChat } from './saved.ts';
 import { clearSelection } from './selection.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 
-/** targets returns the chats that the user can send to, with saved messages first. */
-const targets = (withEncrypted: boolean): Dialog[] => [
+/** targets returns the chats that the user can send the messages to, with saved messages first. */
+const targets = (withEncrypted: boolean, messages: readonly Message[] = []): Dialog[] => [
   savedDialog(),
   ...[...chats.value, ...archived.value].filter(
-    (d) => may(d, 'send') && !isSaved(d) && (withEncrypted || !isEncrypted(d.conversation_id)),
+    (d) =>
+      may(d, 'send') &&
+      messages.every((m) => maySend(d, m.body.content)) &&
+      !isSaved(d) &&
+      (withEncrypted || !isEncrypted(d.conversation_id)),
   ),
 ];
 
@@ -73,12 +77,14 @@ export function Forward({ conversation, messages }: { conversation: number; mess
   return (
     <Sheet title={t.forwardTo(messages.length)}>
       <ChatChecklist
-        among={targets(mayCopy)}
+        among={targets(mayCopy, messages)}
         action={(ids) => (busy.value ? t.loading : losesEncryption(ids) ? t.forwardUnencrypted : t.forward)}
         done={(ids) => void submit(ids)}
         below={(ids) => (
           <>
-            {!mayCopy && targets(true).length > targets(false).length && <p class="small soft">{t.notForEncrypted}</p>}
+            {!mayCopy && targets(true, messages).length > targets(false, messages).length && (
+              <p class="small soft">{t.notForEncrypted}</p>
+            )}
             {(problem.value || losesEncryption(ids)) && (
               <p class="small error-text" role="alert">
                 {problem.value || t.forwardLosesEncryption}

@@ -8,7 +8,7 @@ import type { Message } from '@kith/sdk/log';
 import { me } from '../../store/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { formatFutureTime, formatDateTime, formatNumber, t } from '../../i18n/index.ts';
-import { isAdmin } from '../../store/permissions.ts';
+import { isAdmin, may } from '../../store/permissions.ts';
 import { pollOf } from '../../components/text/preview.ts';
 import { fetchPolls, toggleOption, isOver, optionsIn, pollState, vote } from './polls.ts';
 import { openParticipants } from './open-participants.ts';
@@ -28,7 +28,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const { options = [], mine = [], quiz, solution } = poll;
   const { voters = 0, votes = [] } = poll.result ?? {};
   const told = !quiz || mine.length > 0 || over; // Quiz results are hidden until the user answers.
-  const fixed = !known || !d.info || d.visitor || over || (quiz && mine.length > 0);
+  const isFinal = !known || !d.info || d.visitor || over || (quiz && mine.length > 0);
   return (
     <div class="poll" role="group" aria-label={kindOf(poll)}>
       <b class="poll-question" dir="auto">
@@ -37,6 +37,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
       <span class="kind">{known ? kindOf(poll) : t.poll}</span>
       {options.map((option, i) => {
         const own = mine.includes(i + 1);
+        const fixed = isFinal || !(may(d, 'react') || (own && mine.length === 1)); // Retracting needs no right.
         const right = solution?.option === i + 1;
         const share = told && voters ? (votes[i] ?? 0) / voters : 0;
         return (

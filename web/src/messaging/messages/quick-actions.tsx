@@ -20,7 +20,7 @@ const quickEmoji = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 const doubleTapEmoji = '❤️';
 
 export const canReply = (d: Dialog) => !d.visitor && may(d, 'send');
-export const canReact = (d: Dialog) => !d.visitor && !d.former && !isService(d);
+export const canReact = (d: Dialog) => may(d, 'react') && !isService(d);
 
 interface Props {
   dialog: Dialog;

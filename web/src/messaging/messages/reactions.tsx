@@ -14,7 +14,15 @@ export function react(conversation: number, seq: number, emoji: string) {
   void enqueue('Reactions.React', { conversation_id: conversation, seq, emoji: next });
 }
 
-export function Reactions({ conversation, seq, disabled }: { conversation: number; seq: number; disabled?: boolean }) {
+interface Props {
+  conversation: number;
+  seq: number;
+  disabled?: boolean;
+  /** If false, the user can only remove their own reaction. */
+  canAdd: boolean;
+}
+
+export function Reactions({ conversation, seq, disabled, canAdd }: Props) {
   const counts = reactions.of(conversation, seq);
   if (!counts.length) return null;
   return (
@@ -26,7 +34,7 @@ export function Reactions({ conversation, seq, disabled }: { conversation: numbe
           <button
             key={c.emoji}
             tabIndex={-1}
-            disabled={disabled}
+            disabled={disabled || !(canAdd || c.mine)}
             aria-pressed={c.mine}
             title={names.length ? formatList(more > 0 ? [...names, t.others(more)] : names) : undefined}
             aria-label={t.reacted(c.emoji, c.count)}

@@ -34,6 +34,7 @@ export function Team() {
     title: strings.addMember,
     action: strings.chooseRoles,
     max: 1,
+    humansOnly: true,
     without: members.value.map((m) => m.user_id!),
     done: ([user_id]) => edit({ user_id }),
   });

@@ -1,8 +1,8 @@
 // Attaches screenshots and documents to a report, an appeal or a request.
 
 import { useSignal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
-import { randomId } from '../../api/session.ts';
+import { useEffect, useMemo } from 'preact/hooks';
+import { inPortal, randomId } from '../../api/session.ts';
 import { openFilePicker } from '../../components/file-picker.ts';
 import { formatBytes, t } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
@@ -14,6 +14,9 @@ import { strings } from './strings.ts';
 /** The server's limits for one message. */
 const maxFiles = 5;
 const maxBytes = 10 << 20;
+
+/** Developers cannot store files. */
+export const canAttach = !inPortal;
 
 export interface Attachment {
   file: File;
@@ -33,7 +36,9 @@ export function useAttachments(form: string, initial: readonly Attachment[] = []
     all.value = all.value.filter((a) => kept.value.includes(a.file) || initial.includes(a));
   }, [kept.value]);
   const error = useSignal('');
+  const uploads = useMemo(() => new WeakMap<File, AbortController>(), []);
   const remove = (file: File) => {
+    uploads.get(file)?.abort();
     all.value = all.value.filter((a) => a.file !== file);
     kept.value = kept.value.filter((f) => f !== file);
   };
@@ -45,10 +50,13 @@ export function useAttachments(form: string, initial: readonly Attachment[] = []
     }
     all.value = [...all.value, { file }];
     if (!kept.value.includes(file)) kept.value = [...kept.value, file];
+    const uploading = new AbortController();
+    uploads.set(file, uploading);
     try {
-      const ref = await upload(file);
+      const ref = await upload(file, uploading.signal);
       all.value = all.value.map((a) => (a.file === file ? { file, ref } : a));
     } catch (e) {
+      if (uploading.signal.aborted) return;
       remove(file);
       error.value = `${file.name}: ${(e as Error).message}`;
     }
@@ -94,23 +102,24 @@ export function useAttachments(form: string, initial: readonly Attachment[] = []
 }
 
 /** AttachmentField is the list of attachments in a form, with the button that adds one. */
-export const AttachmentField = ({ of: { list, pick } }: { of: ReturnType<typeof useAttachments> }) => (
-  <>
-    <button type="button" class="button little attach-files" onClick={pick}>
-      <Icon name="attach" small />
-      {strings.attach}
-    </button>
-    {list}
-  </>
-);
+export const AttachmentField = ({ of: { list, pick } }: { of: ReturnType<typeof useAttachments> }) =>
+  canAttach && (
+    <>
+      <button type="button" class="button little attach-files" onClick={pick}>
+        <Icon name="attach" small />
+        {strings.attach}
+      </button>
+      {list}
+    </>
+  );
 
-async function upload(file: File): Promise<string> {
+async function upload(file: File, signal: AbortSignal): Promise<string> {
   const { transfer } = await import('../../messaging/files/upload.ts');
   const { ref = '' } = await request('Files.BeginAttachment', {
     request_id: randomId(),
     name: file.name,
     bytes: file.size,
   });
-  await transfer(ref, file, new AbortController().signal, () => {});
+  await transfer(ref, file, signal);
   return ref;
 }

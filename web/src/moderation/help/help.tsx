@@ -52,7 +52,7 @@ function HelpPage({ cases }: { cases: readonly OwnCase[] }) {
               key={c.id}
               icon={kindIcon(c.kind)}
               name={joinLabels(label(strings.kinds, c.kind), label(strings.subjects, c.subject))}
-              hint={ownStatus(c)}
+              hint={joinLabels(ownStatus(c), `#${c.id}`)}
               onClick={() => openOwnCase(c.id)}
             >
               <time class="small faint">{formatShortTime(c.at!)}</time>

@@ -10,7 +10,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { fetchCase, request } from '../cases/api.ts';
-import { useAttachments } from '../cases/attachments.tsx';
+import { canAttach, useAttachments } from '../cases/attachments.tsx';
 import { CaseBubble } from '../cases/bubble.tsx';
 import { ownCasePanels } from './extensions.ts';
 import { maxTextLength, useCaseAction } from '../cases/forms.tsx';
@@ -157,9 +157,11 @@ function Composer({
       {error}
       {attachments.list}
       <form class="composer" onSubmit={send}>
-        <button type="button" class="icon" aria-label={strings.attach} onClick={attachments.pick}>
-          <Icon name="attach" />
-        </button>
+        {canAttach && (
+          <button type="button" class="icon" aria-label={strings.attach} onClick={attachments.pick}>
+            <Icon name="attach" />
+          </button>
+        )}
         <textarea
           class="text"
           ref={field}

@@ -22,7 +22,10 @@ export function AuditLog() {
     filter.value = text.trim();
   };
   const download = async () => {
-    error.value = await downloadCheckpoint().then(() => '', (failure: Error) => failure.message);
+    error.value = await downloadCheckpoint().then(
+      () => '',
+      (failure: Error) => failure.message,
+    );
   };
   return (
     <div class="audit-page">

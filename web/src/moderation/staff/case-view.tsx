@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call, type KithError } from '../../api/socket.ts';
 import type { Case } from '@kith/sdk/types';
-import { type LoadedCase } from '../cases/api.ts';
+import type { LoadedCase } from '../cases/api.ts';
 import { formatCaseTime, joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatFutureTime, t } from '../../i18n/index.ts';

@@ -133,6 +133,7 @@ const Row = ({ case: c, href, selected }: { case: QueuedCase; href: string; sele
             ) || formatDateTime(c.opened_at!)}
           </span>
           {rowStatus(c, selected)}
+          <span class="small faint num">#{c.id}</span>
         </span>
       </span>
     </a>

@@ -68,7 +68,7 @@ export function Files() {
   return (
     <Page
       title="Files"
-      description="The largest consumers of file storage. Sizes include unfinished uploads and encrypted files. Removals are recorded in the audit log."
+      description="The largest consumers of file storage. Sizes are what counts toward quotas, including unfinished uploads and encrypted files, so they can exceed the stored size under Storage. Removals are recorded in the audit log."
       query={query}
     >
       {({ free_bytes, tenants, accounts, evidence_bytes, encrypted_bytes, encrypted }) => (
@@ -100,6 +100,7 @@ export function Files() {
               columns={[
                 ['User', (a) => <UserLink id={a.id} />],
                 ['Size', (a) => formatBytes(a.bytes), 'num'],
+                ['Evidence', (a) => (a.evidence_bytes ? formatBytes(a.evidence_bytes) : '–'), 'num'],
                 ['In bots', (a) => (a.bot_bytes ? formatBytes(a.bot_bytes) : '–'), 'num'],
                 [
                   '',

@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { useTabDraft } from '../../components/tab-drafts.ts';
+import { useAction } from '../../store/action.ts';
 
 interface Props {
   title: string;
@@ -20,20 +21,17 @@ interface Props {
 export function FormDialog({ title, button, destructive, draft, submit, close, children }: Props) {
   const { form, startOver, clear } = useTabDraft(draft);
   const box = useRef<HTMLDialogElement>(null);
-  const [busy, error, result] = [useSignal(false), useSignal(''), useSignal<VNode | void>(undefined)];
+  const { busy, error, run } = useAction();
+  const result = useSignal<VNode | void>(undefined);
   useLayoutEffect(() => box.current!.showModal(), []);
   const send = async (e: Event) => {
     e.preventDefault();
     const fields = [...new FormData(e.currentTarget as HTMLFormElement)];
-    [busy.value, error.value] = [true, ''];
-    try {
+    await run(async () => {
       result.value = await submit(Object.fromEntries(fields.map(([name, value]) => [name, String(value).trim()])));
       clear();
       if (!result.value) box.current?.close();
-    } catch (err) {
-      error.value = (err as Error).message;
-    }
-    busy.value = false;
+    });
   };
   return (
     <dialog class="modal card" ref={box} aria-label={title} onClose={close}>
@@ -58,16 +56,16 @@ export function FormDialog({ title, button, destructive, draft, submit, close, c
             </p>
           )}
           {children}
-          {error.value && (
+          {error && (
             <p class="banner" role="alert">
-              {error.value}
+              {error}
             </p>
           )}
           <div class="form-actions">
-            <button type="button" class="button" disabled={busy.value} onClick={() => box.current!.close()}>
+            <button type="button" class="button" disabled={busy} onClick={() => box.current!.close()}>
               Cancel
             </button>
-            <button class={destructive ? 'button bad' : 'button main'} disabled={busy.value}>
+            <button class={destructive ? 'button bad' : 'button main'} disabled={busy}>
               {button}
             </button>
           </div>

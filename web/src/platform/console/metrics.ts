@@ -94,6 +94,12 @@ export const formatTimestamp = written({
   second: '2-digit',
 });
 export const formatTime = written({ timeStyle: 'short' });
+
+const hour = 3_600_000;
+
+/** formatHour formats a time that the server stores only to the hour, as a range. */
+export const formatHour = (at?: string): string =>
+  at ? `${formatDateTime(at)}–${formatTime(Date.parse(at) + hour)}` : '–';
 export const formatDate = written({ day: 'numeric', month: 'short' });
 /** formatDay formats a time that the server has rounded to a UTC day. */
 export const formatDay = written({ dateStyle: 'medium', timeZone: 'UTC' });

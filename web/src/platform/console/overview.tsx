@@ -7,6 +7,7 @@ import { Chart, Sparkline } from './chart.tsx';
 import { formatBytes, formatNumber, report, size, type Metric, type Report } from './metrics.ts';
 import { Card, Notice, Page, Table, Tabs } from './components.tsx';
 import type { Tables } from './storage.tsx';
+import { UserCount } from './tenant-usage.tsx';
 
 export const span = signal('hour');
 
@@ -17,6 +18,7 @@ export function Overview({ query }: { query: Query<Report> }) {
   return (
     <Page
       title="Overview"
+      description={tenant.value && <UserCount tenant={tenant.value} />}
       query={{ ...query, answer: report.value }}
       tools={
         <Tabs

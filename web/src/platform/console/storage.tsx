@@ -90,7 +90,7 @@ export function Storage() {
               'On disk': formatBytes(now.store_bytes),
               Free: formatBytes(now.free_bytes),
               'Disk latency': `${formatNumber(now.disk_ms)} ms, p99`,
-              Files: `${formatNumber(tables.find((t) => t.name === 'OwnFile')?.rows)} (${formatBytes(now.file_bytes)})`,
+              'Stored files': `${formatNumber(tables.find((t) => t.name === 'OwnFile')?.rows)} (${formatBytes(now.file_bytes)})`,
               Scanned:
                 counted < 1 ? (
                   <span class="chip warn">

@@ -1,6 +1,6 @@
 // A tenant's quotas and daily usage.
 
-import { useEndpoint } from './api.ts';
+import { noPolling, useEndpoint } from './api.ts';
 import { Card, Table } from './components.tsx';
 import { formatBytes, formatDay } from './metrics.ts';
 
@@ -40,6 +40,13 @@ function QuotaState({ of: q }: { of: Quota }) {
   if (!q.limit) return <span class="faint">No limit</span>;
   if (q.used >= q.limit) return <span class="chip bad">Full</span>;
   return <span class={q.warning ? 'chip warn' : 'chip good'}>{Math.floor((100 * q.used) / q.limit)}% used</span>;
+}
+
+/** UserCount is a sentence with a tenant's number of users. */
+export function UserCount({ tenant }: { tenant: string }) {
+  const { answer } = useEndpoint<{ users?: number }>('tenants/usage', { tenant }, noPolling);
+  const users = answer?.users ?? 0;
+  return answer ? <span>{`${tenant} has ${exact(users)} ${users === 1 ? 'user' : 'users'}.`}</span> : null;
 }
 
 export function TenantUsage({ tenant }: { tenant: string }) {

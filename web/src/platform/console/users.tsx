@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { noPolling, tenant, useEndpoint } from './api.ts';
-import { formatDay, formatDateTime } from './metrics.ts';
+import { formatDay, formatDateTime, formatHour } from './metrics.ts';
 import {
   runAction,
   InputForm,
@@ -27,6 +27,7 @@ import {
   RolesDialog,
   type UserDialogProps,
 } from './user-dialogs.tsx';
+import { UserCount } from './tenant-usage.tsx';
 
 interface Device {
   id: string;
@@ -121,7 +122,7 @@ export function Users() {
       title="Users"
       description={
         <>
-          Users are listed in no particular order. <AuditNotice />
+          <UserCount tenant={tenant.value} /> Users are listed in no particular order. <AuditNotice />
         </>
       }
       tools={
@@ -267,7 +268,7 @@ export function User({ id }: { id: string }) {
                 ['App', (d) => d.app ?? '–'],
                 ['Signed in with', (d) => d.method ?? '–'],
                 ['Signed in', (d) => formatDateTime(d.signed_in), 'num'],
-                ['Last connected (approx.)', (d) => formatDateTime(d.connected), 'num'],
+                ['Last connected', (d) => formatHour(d.connected), 'num'],
                 [
                   '',
                   (d) => (

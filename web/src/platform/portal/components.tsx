@@ -8,7 +8,6 @@ import { lastError } from '../../store/outbox.ts';
 import { beforeErase } from '../../store/persist.ts';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
-import { useAction } from '../../store/action.ts';
 import { strings } from './strings.ts';
 import { useAction } from '../../store/action.ts';
 

@@ -11,6 +11,7 @@ import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { ActionButton, Field, PageHeader, Snippet } from './components.tsx';
 import { restUrl, secrets, type AppPageProps } from './state.ts';
 import { strings } from './strings.ts';
+import { formatList } from '../../i18n/index.ts';
 
 /** The time limit for a sample request, in ms. */
 const requestTimeout = 15_000;
@@ -62,7 +63,7 @@ export function QuickStart({ app }: AppPageProps) {
           <SampleRequest app={app} secret={secret} endpoint="users" body={users} />
         </Step>
         <Step title={strings.sendMessage} text={strings.sendMessageHint}>
-          <SampleRequest app={app} secret={secret} endpoint="messages/users" body={message} />
+          <SampleRequest app={app} secret={secret} endpoint="messages/users" body={message} recipient="bob" />
         </Step>
         <Step title={strings.seeMessage} text={strings.seeMessageHint}>
           <ActionButton look="main" action={openClient}>
@@ -98,19 +99,34 @@ interface SampleRequestProps {
   secret: string;
   endpoint: string;
   body: object;
+  /** A user who must exist. The API accepts a message to an unknown user, and drops it. */
+  recipient?: string;
 }
 
-function SampleRequest({ app, secret, endpoint, body }: SampleRequestProps) {
+interface RegisterReply {
+  data?: { username?: string; registerUserFailReason?: string }[];
+}
+
+function SampleRequest({ app, secret, endpoint, body, recipient }: SampleRequestProps) {
+  const note = useSignal('');
   const result = useSignal<{ ok: boolean; status: number; json: string } | undefined>(undefined);
   const url = `${restUrl(app)}/${endpoint}`;
   async function run() {
-    const response = await fetch(url, {
-      method: 'POST',
+    const init = {
       headers: { Authorization: `Bearer ${secret}`, 'Content-Type': 'application/json' },
-      body: JSON.stringify(body),
       signal: AbortSignal.timeout(requestTimeout),
-    });
-    result.value = { ok: response.ok, status: response.status, json: JSON.stringify(await response.json(), null, 2) };
+    };
+    if (recipient && (await fetch(`${restUrl(app)}/users/${recipient}`, init)).status === 404) {
+      note.value = strings.registerFirst;
+      return;
+    }
+    const response = await fetch(url, { ...init, method: 'POST', body: JSON.stringify(body) });
+    const reply: RegisterReply = await response.json();
+    const failures = Array.isArray(reply.data) ? reply.data.filter((user) => user.registerUserFailReason) : [];
+    const existing = failures.filter((user) => user.registerUserFailReason!.endsWith('already exists'));
+    note.value = existing.length ? strings.alreadyRegistered(formatList(existing.map((user) => user.username!))) : '';
+    const ok = response.ok && failures.length === existing.length;
+    result.value = { ok, status: response.status, json: JSON.stringify(reply, null, 2) };
   }
   return (
     <>
@@ -122,6 +138,7 @@ function SampleRequest({ app, secret, endpoint, body }: SampleRequestProps) {
         )}
       </Snippet>
       <div aria-live="polite">
+        {note.value && <p class="small">{note.value}</p>}
         {result.value && (
           <details class="portal-snippet" open={!result.value.ok}>
             <summary class="small">

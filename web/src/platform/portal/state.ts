@@ -7,7 +7,6 @@ import type { Method, Reply, Request } from '../../api/socket.ts';
 import type { AppItem, AppPlan, AppUsageResponse } from '@kith/sdk/types';
 import { cachedFormatter } from '../../i18n/index.ts';
 import { route } from '../../route.ts';
-import { strings } from './strings.ts';
 import { useQuery } from '../../store/queries.ts';
 import { usePolling } from '../../store/query.ts';
 

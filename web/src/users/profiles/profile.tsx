@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected, type KithError } from '../../api/socket.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
-import { Rows } from '../../ui/rows.tsx';
+import { RowLabel, Rows } from '../../ui/rows.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { OwnPage } from '../people/followers.tsx';
 import { asksGender } from '../people/rules.ts';
@@ -19,6 +19,10 @@ import { ShareLinkRow } from '../start/share-link.tsx';
 import { Username } from './username.tsx';
 import { hasOwnPage } from '../../store/follows.ts';
 import { useDraft } from '../../components/form-drafts.ts';
+import { toSettings } from '../../route.ts';
+import { ownCredentials } from '../../store/credentials.ts';
+import { offers } from '../../store/features.ts';
+import { Icon } from '../../ui/icons.tsx';
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);
@@ -31,6 +35,8 @@ async function setStatus(status: string) {
 
 export function Profile() {
   const p = person(me.value);
+  const { credentials = [] } = ownCredentials.value; // Without any, the user's token may have a number.
+  const lacksNumber = credentials.length > 0 && !credentials.some(({ method }) => method === 'PHONE');
   useEffect(() => {
     if (connected.value) void fetchProfiles([me.value]);
   }, [connected.value]);
@@ -68,13 +74,17 @@ export function Profile() {
             among={genderSuggestions()}
           />
         )}
-        <Field
-          description={t.shownNumber}
-          value={p.phone_number}
-          save={(written) => updateProfile({ phone_number: written.trim() })}
-          hint={t.shownNumberDescription}
-          complete="tel"
-        />
+        {lacksNumber && !p.phone_number ? (
+          offers('phone_numbers') && <AddNumberRow />
+        ) : (
+          <Field
+            description={t.shownNumber}
+            value={p.phone_number}
+            save={(written) => updateProfile({ phone_number: written.trim() })}
+            hint={t.shownNumberDescription}
+            complete="tel"
+          />
+        )}
         <Field description={t.status} value={p.presence?.status} save={setStatus} hint={t.statusDescription} />
       </Rows>
       <h2>{t.username}</h2>
@@ -86,6 +96,16 @@ export function Profile() {
     </>
   );
 }
+
+/** AddNumberRow leads to Security, because a profile can show only the number that the user signs in with. */
+const AddNumberRow = () => (
+  <li>
+    <a href={toSettings('security')}>
+      <RowLabel name={t.shownNumber} hint={t.addNumberFirst} />
+      <Icon name="next" small />
+    </a>
+  </li>
+);
 
 interface FieldProps {
   description: string;

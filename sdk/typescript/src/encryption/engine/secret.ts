@@ -96,21 +96,36 @@ async function append(
   return row;
 }
 
-async function startTimer(ctx: Context, chat: SecretChat, row: Row) {
+/**
+ * timerStart returns when a message's timer starts, in Unix ms. `readAt` is from the reader's clock, so it counts only
+ * between the message's time and now.
+ */
+export const timerStart = (sentAt: number, now: number, readAt = now): number =>
+  Math.min(Math.max(readAt, sentAt), now);
+
+async function startTimer(ctx: Context, chat: SecretChat, row: Row, readAt?: number) {
   if (!row.ttl_seconds || row.expires_at) return;
-  await saveRow(ctx, chat, { ...row, covered: undefined, expires_at: Date.now() + row.ttl_seconds * second });
+  const expires_at = timerStart(row.at, Date.now(), readAt) + row.ttl_seconds * second;
+  await saveRow(ctx, chat, { ...row, covered: undefined, expires_at });
 }
 
 /**
  * startTimers starts the timers of an author's messages that have been read. It returns the last message that needs
  * a receipt. With read receipts off, only timed messages do, so that they also disappear from the author's device.
  */
-async function startTimers(ctx: Context, chat: SecretChat, author: string, after: number, through: number) {
+async function startTimers(
+  ctx: Context,
+  chat: SecretChat,
+  author: string,
+  after: number,
+  through: number,
+  readAt?: number,
+) {
   let last: Row | undefined;
   for await (const row of rowsOf(ctx, chat, { after, before: through + 1 })) {
     if (row.by !== author || row.hidden || !row.id) continue;
     if (ctx.sharesReceipts || row.ttl_seconds) last = row;
-    if (!isShortLived(row)) await startTimer(ctx, chat, row);
+    if (!isShortLived(row)) await startTimer(ctx, chat, row, readAt);
   }
   return last;
 }
@@ -121,14 +136,14 @@ export async function markRead(ctx: Context, chat: SecretChat, seq: number) {
   const last = await startTimers(ctx, chat, chat.peer, chat.secret.read, through);
   chat.secret.read = through;
   ctx.saveChat(chat);
-  if (last) tell(ctx, chat, { type: 'read', target: last.id });
+  if (last) tell(ctx, chat, { type: 'read', target: last.id, at: Date.now() });
 }
 
 export async function uncover(ctx: Context, chat: SecretChat, seq: number) {
   const row = await getRow(ctx, chat, seq);
   if (!row?.covered) return;
   await startTimer(ctx, chat, row);
-  tell(ctx, chat, { type: 'open', target: row.id });
+  tell(ctx, chat, { type: 'open', target: row.id, at: Date.now() });
 }
 
 export function setTimer(ctx: Context, chat: SecretChat, seconds: number) {
@@ -257,13 +272,13 @@ async function apply(ctx: Context, chat: SecretChat, payload: Payload | undefine
       break;
     case 'read': {
       const through = (await getEntry(ctx, chat, payload.target))?.seq ?? 0;
-      await startTimers(ctx, chat, ctx.me, secret.peerRead, through);
+      await startTimers(ctx, chat, ctx.me, secret.peerRead, through, payload.at);
       secret.peerRead = Math.max(secret.peerRead, through);
       break;
     }
     case 'open': {
       const row = await findRow(ctx, chat, payload.target);
-      if (row?.by === ctx.me) await startTimer(ctx, chat, row);
+      if (row?.by === ctx.me) await startTimer(ctx, chat, row, payload.at);
       break;
     }
     case 'timer':

@@ -13,6 +13,7 @@ export const en = {
   removeAds: 'Remove ads with Premium',
   hide: 'Hide ad',
   report: 'Report ad',
+  reported: 'Ad reported and hidden.',
   title: 'Sponsored messages',
   topic: 'Topic',
   topicHint: (n: string) => `Used to choose ads if the channel is public and has at least ${n} subscribers`,

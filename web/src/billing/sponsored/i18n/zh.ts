@@ -15,6 +15,7 @@ export const zh: Strings = {
   removeAds: '使用 Premium 去除广告',
   hide: '隐藏广告',
   report: '举报广告',
+  reported: '已举报并隐藏此广告。',
   title: '赞助消息',
   topic: '主题',
   topicHint: (n) => `当频道公开且订阅者不少于 ${n} 人时，用于选择广告`,

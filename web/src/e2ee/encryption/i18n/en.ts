@@ -67,6 +67,7 @@ export const en = {
     other: '# new members have access to your messages:',
   }),
   unnamed: 'Unnamed account',
+  formerMembers: 'No longer in the group, but had access to your messages:',
   acknowledge: 'OK',
   notEncrypted: 'This chat should be end-to-end encrypted, but the server isn’t encrypting it. Nothing will be sent.',
   allowUnencrypted: 'Use without encryption',

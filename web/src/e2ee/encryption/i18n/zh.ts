@@ -46,6 +46,7 @@ export const zh: Strings = {
   verifyMembers: '要比对安全码，请打开成员的个人资料。',
   newMembers: (n) => `${n} 位新成员可以查看你的消息：`,
   unnamed: '未命名账号',
+  formerMembers: '已不在群组中，但曾可以查看你的消息：',
   acknowledge: '知道了',
   notEncrypted: '此聊天应使用端到端加密，但服务器未对其加密。不会发送任何内容。',
   allowUnencrypted: '不加密继续使用',

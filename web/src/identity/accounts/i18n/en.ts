@@ -63,6 +63,7 @@ export const en = {
   callMe: 'Call me instead',
   codeTo: (label: string) => `Send code to ${label}`,
   typeItWhole: 'We don’t store the full address or number, so please enter it.',
+  otherApp: (from: string, to: string) => `You’re signed in to “${from}”, and the link is for “${to}”.`,
   tooLate: 'This request has expired. Please start over.',
   noPasskey: 'Couldn’t use a passkey on this device.',
   enterPassword: 'Enter your password',

@@ -63,6 +63,7 @@ export const ru: Strings = {
   callMe: 'Позвонить мне',
   codeTo: (label) => `Отправить код на ${label}`,
   typeItWhole: 'Введите адрес или номер: мы не храним их целиком.',
+  otherApp: (from, to) => `Вы вошли в «${from}», а ссылка ведёт в «${to}».`,
   tooLate: 'Время истекло. Начните заново.',
   noPasskey: 'Не удалось использовать ключ доступа.',
   enterPassword: 'Введите пароль',

@@ -57,6 +57,7 @@ export const zh: Strings = {
   callMe: '改用来电验证',
   codeTo: (label) => `发送验证码到 ${label}`,
   typeItWhole: '我们不保存完整的邮箱或手机号，请重新输入。',
+  otherApp: (from, to) => `你已登录“${from}”，而此链接属于“${to}”。`,
   tooLate: '已失效，请重新开始。',
   noPasskey: '无法使用通行密钥。',
   enterPassword: '输入密码',

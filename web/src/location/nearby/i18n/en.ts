@@ -50,6 +50,7 @@ export const en = {
   updateArea: 'Update my area',
   useThisDevice: 'Use this device instead',
 
+  mayBeCloser: 'People may be much closer than shown, because only their area is known.',
   within: (km: number) => `Within ${km} km`,
   morePeople: 'Show more people',
   nobody: 'No one nearby',

@@ -51,6 +51,7 @@ export const ru: Strings = {
   updateArea: 'Обновить зону',
   useThisDevice: 'Использовать это устройство',
 
+  mayBeCloser: 'Люди могут быть намного ближе: известен только их район.',
   within: (km) => `В радиусе ${km} км`,
   morePeople: 'Показать ещё',
   nobody: 'Рядом никого нет',

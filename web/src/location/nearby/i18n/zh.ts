@@ -43,6 +43,7 @@ export const zh: Strings = {
   updateArea: '更新区域',
   useThisDevice: '改用此设备',
 
+  mayBeCloser: '由于只知道所在区域，实际距离可能近得多。',
   within: (km) => `${km} 公里以内`,
   morePeople: '查看更多',
   nobody: '附近暂时没有人',

@@ -16,6 +16,7 @@ import { activeCall, ongoingCalls } from '../state.ts';
 import { chatStrings as strings } from './chat-strings.ts';
 import './chat.css';
 import { expand } from './view.ts';
+import { missedCallFrom } from '../../../store/missed-calls.ts';
 
 function canCall(d: Dialog) {
   if (!callsEnabled.value || isSecret(d.conversation_id) || !may(d, 'send')) return false;
@@ -99,26 +100,28 @@ export function JoinCallBar({ dialog: d }: { dialog: Dialog }) {
   );
 }
 
-function recordTitle(d: Dialog, record: CallRecord, mine: boolean) {
+function recordTitle(d: Dialog, record: CallRecord, mine: boolean, missed: boolean) {
   const { records } = strings;
-  if (isMissedCall(record) && !mine) return t.missedCall;
-  if (isMissedCall(record)) return record.outcome === 'CANCELED' ? records.canceled : records.unanswered;
-  if (record.outcome === 'DECLINED') return records.declined;
+  if (missed) return t.missedCall;
+  if (isMissedCall(record) && mine) return record.outcome === 'CANCELED' ? t.canceledCall : records.unanswered;
+  if (record.outcome === 'DECLINED') return t.declinedCall;
   if (record.outcome === 'FAILED') return records.failed;
   if (!d.peer) return records.group;
   return mine ? records.outgoing : records.incoming;
 }
 
-/** CallRecordMessage shows how a call ended. `mine` is true if the user started the call. */
-export function CallRecordMessage({ dialog: d, record, mine }: { dialog: Dialog; record: CallRecord; mine: boolean }) {
+/** CallRecordMessage shows how a call ended. `by` is the caller. */
+export function CallRecordMessage({ dialog: d, record, by }: { dialog: Dialog; record: CallRecord; by?: string }) {
+  const mine = by === me.value;
+  const missed = missedCallFrom(d, by, record);
   const { video = false, duration_seconds: seconds } = record;
   const label = mine ? strings.callAgain : strings.callBack;
   return (
-    <div class="call-record" data-missed={(isMissedCall(record) && !mine) || undefined}>
+    <div class="call-record" data-missed={missed || undefined}>
       <button aria-label={label} title={label} disabled={!canCall(d)} tabIndex={-1} onClick={() => call(d, video)}>
         <Icon name={video ? 'camera' : 'call'} />
       </button>
-      <b class="truncate">{recordTitle(d, record, mine)}</b>
+      <b class="truncate">{recordTitle(d, record, mine, missed)}</b>
       <span class="small soft num">
         {video ? t.video : strings.voice}
         {seconds ? ` · ${formatPlayTime(seconds * 1000)}` : ''}

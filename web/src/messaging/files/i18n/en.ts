@@ -16,6 +16,8 @@ export const en = {
   metadataStays: 'Can’t remove location data from this file. Convert it, or send the original.',
   once: 'View once',
   onceDescription: 'Disappears after viewing. Screenshots are still possible.',
+  notAllowed: 'You can’t send this type of file here.',
+  whenOnline: 'Available when you’re online',
   notOnce: 'View once works only for a single photo that isn’t sent as a file.',
   onlyAsDocument: 'No preview available. This will be sent as a file.',
   tooLarge: (max: string) => `Can’t send files larger than ${max}.`,

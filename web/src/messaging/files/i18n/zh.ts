@@ -16,6 +16,8 @@ export const zh: Strings = {
   metadataStays: '无法移除此文件中的位置信息。请转换格式或发送原文件。',
   once: '阅后即焚',
   onceDescription: '查看后即消失，但无法阻止截屏',
+  notAllowed: '你不能在此发送这类文件。',
+  whenOnline: '联网后可查看',
   notOnce: '阅后即焚仅支持单张照片，且不能以文件发送。',
   onlyAsDocument: '无法预览，将以文件发送。',
   tooLarge: (max) => `无法发送超过 ${max} 的文件。`,

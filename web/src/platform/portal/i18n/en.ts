@@ -59,6 +59,8 @@ export const en = {
   seeMessageHint: 'The web client opens in a new tab and stays signed in for one hour.',
   openClient: 'Open chat as bob',
   run: 'Run',
+  registerFirst: 'Register the two users first.',
+  alreadyRegistered: (names: string) => `Already registered: ${names}.`,
   response: 'Response',
   nextSteps: 'Next steps',
   guides: {

@@ -62,6 +62,8 @@ export const ru: Strings = {
   seeMessageHint: 'Веб-клиент откроется в новой вкладке. Вход действует один час.',
   openClient: 'Открыть чат как bob',
   run: 'Выполнить',
+  registerFirst: 'Сначала зарегистрируйте двух пользователей.',
+  alreadyRegistered: (names) => `Уже зарегистрированы: ${names}.`,
   response: 'Ответ',
   nextSteps: 'Что дальше',
   guides: {

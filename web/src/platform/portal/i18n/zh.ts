@@ -54,6 +54,8 @@ export const zh: Strings = {
   seeMessageHint: '网页客户端将在新标签页中打开，登录有效期为一小时。',
   openClient: '以 bob 的身份打开聊天',
   run: '运行',
+  registerFirst: '请先注册这两个用户。',
+  alreadyRegistered: (names) => `已注册：${names}。`,
   response: '响应',
   nextSteps: '后续步骤',
   guides: {

@@ -11,7 +11,7 @@ export const en = {
     ACQUAINTED: {
       name: 'Contacts and chat members',
       only: 'only your contacts and chat members',
-      description: 'Your contacts, and anyone in your private chats and groups',
+      description: 'Your contacts, and people in your private chats and in groups that you joined or wrote in',
     },
     CONTACTS: { name: 'Contacts', only: 'only your contacts', description: 'People in your contacts' },
     FRIENDS: { name: 'Friends', only: 'only friends', description: 'People on your friends list' },

@@ -12,7 +12,7 @@ export const zh: Strings = {
     ACQUAINTED: {
       name: '联系人和聊天成员',
       only: '仅联系人和聊天成员',
-      description: '你的联系人，以及与你私聊或同群的人',
+      description: '你的联系人、私聊对象，以及你主动加入或发过言的群组的成员',
     },
     CONTACTS: { name: '联系人', only: '仅联系人', description: '已添加的联系人' },
     FRIENDS: { name: '好友', only: '仅好友', description: '好友列表中的人' },

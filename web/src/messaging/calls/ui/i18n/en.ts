@@ -10,8 +10,6 @@ export const en = {
     outgoing: 'Outgoing call',
     incoming: 'Incoming call',
     group: 'Group call',
-    canceled: 'Canceled call',
-    declined: 'Declined call',
     unanswered: 'Unanswered call',
     failed: 'Failed call',
   },

@@ -10,8 +10,6 @@ export const ru: Strings = {
     outgoing: 'Исходящий звонок',
     incoming: 'Входящий звонок',
     group: 'Групповой звонок',
-    canceled: 'Отменённый звонок',
-    declined: 'Отклонённый звонок',
     unanswered: 'Звонок без ответа',
     failed: 'Прерванный звонок',
   },

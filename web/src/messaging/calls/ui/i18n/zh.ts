@@ -10,8 +10,6 @@ export const zh: Strings = {
     outgoing: '呼出通话',
     incoming: '呼入通话',
     group: '群通话',
-    canceled: '已取消的通话',
-    declined: '已拒绝的通话',
     unanswered: '未接通的通话',
     failed: '中断的通话',
   },

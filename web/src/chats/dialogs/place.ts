@@ -1,0 +1,22 @@
+// Which list the Chats tab shows. History entries store it, so that Back and a reload restore it. It is not in the
+// URL, because it stays the same while the user opens chats.
+
+import { signal } from '@preact/signals';
+
+export type Place = 'chats' | 'archive' | 'requests';
+
+export const currentPlace = signal<Place>(history.state?.place ?? 'chats');
+
+const storePlace = () => history.replaceState({ ...history.state, place: currentPlace.value }, '');
+
+export function openPlace(place: Place): void {
+  storePlace();
+  history.pushState({ place }, '');
+  currentPlace.value = place;
+}
+
+// This event also fires for a link, whose entry has no state yet.
+addEventListener('popstate', () => {
+  if (history.state?.place) currentPlace.value = history.state.place;
+  else if (currentPlace.value !== 'chats') storePlace();
+});
