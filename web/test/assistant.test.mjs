@@ -352,9 +352,11 @@ browserTest('an answer has quotes, nested lists and folded reasoning', async (fi
   const { model, ann } = await withModel(fixture);
   await agrees(ann);
   await opensTalk(ann);
+  model.isDown = true;
   await ann.writes('What to pack?');
-  (await model.asked()).fails();
-  await ann.log.getByRole('button', { name: 'Try again' }).click();
+  await button(ann, 'Try again').waitFor();
+  model.isDown = false;
+  await button(ann, 'Try again').click();
   (await model.asked()).ends('Hmm\n</think>\n> Pack light\n\n1. Clothes\n   - Hat\n2. Water\n\n```sh\ntide\n```');
   await ann.log.getByRole('button', { name: 'Message options' }).nth(3).waitFor({ state: 'attached' });
   await ann.log.getByRole('blockquote').getByText('Pack light').waitFor();

@@ -14,9 +14,13 @@ export class FakeModel {
 
   #asked = [];
 
+  /** While true, the model refuses every request. */
+  isDown = false;
+
   async #hear(request, reply) {
     const parts = [];
     for await (const part of request) parts.push(part);
+    if (this.isDown) return void reply.writeHead(400).end();
     reply.writeHead(200, { 'Content-Type': 'text/event-stream' });
     this.#asked.push(new Answer(JSON.parse(Buffer.concat(parts)), reply));
   }
@@ -57,12 +61,6 @@ class Answer {
   /** shows streams a text, followed by enough padding that the server's content review releases the text. */
   shows(text) {
     this.says(`${text} ${'· '.repeat(130)}`);
-  }
-
-  /** fails ends the stream with an error. */
-  fails() {
-    clearInterval(this.#alive);
-    this.#reply.end('data: {"error":{"message":"out of memory"}}\n\n');
   }
 
   ends(text = '') {

@@ -24,7 +24,7 @@ import { resend, pending, enqueue, uploading, type OutboxItem } from '../../stor
 import { dialog, me, nameOf, person } from '../../store/state.ts';
 import { formatShortTime, formatDateTime, formatNumber, t } from '../../i18n/index.ts';
 import { activity, samePost } from '../../store/tribe-activity.ts';
-import { affectsVisibility, useQuery, useAuthors, useRefreshOnScreen } from '../../store/queries.ts';
+import { affectsVisibility, useQuery, useAuthors, usePendingItems, useRefreshOnScreen } from '../../store/queries.ts';
 import { DeletedPost } from './deleted-post.tsx';
 import { favourites } from './state.ts';
 import { makeTabbable, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
@@ -95,7 +95,8 @@ interface PostProps {
 
 export function Post({ item, renew, rights, pinned, away, looked, children }: PostProps) {
   const { conversation_id = 0, seq = 0, comments = 0 } = item;
-  const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
+  const edits = pending('Messages.Edit', conversation_id).filter((s) => s.request.seq === seq);
+  const edit = usePendingItems(edits, renew).at(-1); // The old content may have a photo that the edit has removed.
   useAuthors(conversation_id, [item, ...(item.latest ?? [])]);
   const viewed = useViewTracking(item, looked);
   useRefreshOnScreen(conversation_id, viewed, renew);
