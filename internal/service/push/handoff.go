@@ -66,7 +66,7 @@ func (w *Worker) acceptsHandoffs() bool {
 
 // enqueue starts an Enqueue call. It passes the handoffs to their senders as the reply is released, so that they precede
 // the retractions of all later commands.
-func (w *Worker) enqueue(t entity.Tenant, ack *roundAck, req *pb.EnqueuePushRequest) invoke.Future {
+func (w *Worker) enqueue(t entity.Tenant, ack *roundAck, req *pb.EnqueuePushRequest, isOwn bool) invoke.Future {
 	user := req.Receiver.UserId
 	result := make(chan entity.Result, 1)
 	call, refused := w.deps.Registry.NewInternalCall(entity.UserCaller(t, user, ""), req)
@@ -74,7 +74,12 @@ func (w *Worker) enqueue(t entity.Tenant, ack *roundAck, req *pb.EnqueuePushRequ
 		result <- entity.Result{Err: refused}
 		return result
 	}
+	done := func() {}
+	if isOwn { // Another replica set does the work itself, and may be unreachable.
+		done = w.admit()
+	}
 	w.node.Submit(call, func(r entity.Result) {
+		done()
 		reply, _ := r.Reply.(*pb.EnqueuePushResponse)
 		for _, h := range reply.GetHandoffs() {
 			ack.holds.Add(1)

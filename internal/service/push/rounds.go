@@ -211,7 +211,7 @@ func (w *Worker) tellPage(q *eventQueue, news *pb.PushLogRange, users []*pb.Push
 			Receiver:       user,
 			Run:            run,
 			HandOff:        hasRoom && isOwn,
-		})
+		}, isOwn)
 	}
 	var due []DueDevices
 	for i, user := range users {

@@ -158,6 +158,7 @@ func (w *Worker) next(s *sender) *pb.ComposePushResponse {
 		return s.handoff.Composed
 	}
 	s.endHandoff(false)
+	defer w.admit()()
 	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device, Mailbox: s.mailbox}))
 	if err != nil {
 		w.metrics.unread.Inc()
@@ -209,6 +210,7 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 
 // buildPayload translates a notification and adds the unread count for the app's badge.
 func (w *Worker) buildPayload(s *sender, composed *pb.ComposePushResponse) *payload {
+	defer w.admit()()
 	n := composed.Notification
 	phrase := composed.Phrase
 	if translate := w.translators[composed.Language]; translate != nil && phrase != "" {

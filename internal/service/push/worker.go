@@ -70,6 +70,7 @@ type Worker struct {
 	node           Node                           // set by Serve
 	streams        *limiter.Queue                 // limits attempts at multiplexed providers
 	senderSlots    *limiter.Pool
+	localWork      semaphore        // see admit
 	ready          chan *eventQueue // queues due for a round; sized so that sends never block
 	attemptTimeout time.Duration
 	handoffTimeout time.Duration
@@ -115,6 +116,7 @@ func New(deps Deps) (*Worker, error) {
 	}
 	w.handoffTimeout = handoffTimeout
 	w.idle = make(chan *sender)
+	w.localWork = make(semaphore, max(deps.Cores, 1)*localWorkPerCore)
 	w.firstRun = rand.Uint32()
 	w.net.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
 	w.streams = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_streams", Capacity: maxSenders}, maxStreams)
