@@ -92,7 +92,7 @@ export function createCache(storage: UserStorage, onError: (error: unknown) => v
       await storage.writeDurably(changes);
       failing = false;
     } catch (error) {
-      for (const [key] of changes) markDirty(key);
+      for (const [key] of changes) dirty.add(key);
       if (!failing) onError(error);
       failing = true;
     }

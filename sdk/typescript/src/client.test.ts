@@ -323,6 +323,7 @@ test('a client that opened offline stops if its token belongs to another user', 
   getToken.mockResolvedValue(tokenOf('eve'));
   await vi.advanceTimersByTimeAsync(20_000);
   expect([kith.status.value, kith.chats.value, kith.outbox.items.value]).toEqual(['signed_out', [], []]);
+  expect(kith.core.connection.closeCode.value).toBeTruthy(); // It releases the encryption engine's lock.
   expect(JSON.stringify([...(await storage.read(''))])).toContain('unsent');
 });
 

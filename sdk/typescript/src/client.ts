@@ -1,7 +1,7 @@
 import { batch, computed, signal, untracked, type ReadonlySignal } from '@preact/signals-core';
 import { createCache, type Cache } from './cache.ts';
 import { countUnread, listChats, type Chat } from './chat.ts';
-import { codeSignedOut, createCore, revokedReasons, type Core, type Person, type SyncEvent } from './core.ts';
+import { codeExpired, codeSignedOut, createCore, revokedReasons, type Core, type Person, type SyncEvent } from './core.ts';
 import { createDeliveryReports } from './delivery.ts';
 import { encryptionRequired, guardEncryptedChats } from './encrypted-chats.ts';
 import { withEpoch } from './epoch.ts';
@@ -683,6 +683,7 @@ export class KithClient {
     this.#sessionError.value = error;
     this.#ended.value = 'signed_out';
     this.core.connection.disconnect();
+    this.core.connection.closeCode.value ||= codeExpired; // Stops the encryption engine, so that another tab can run it.
     this.#report(error);
   }
 

@@ -39,7 +39,9 @@ export function indexedDbStorage(name = 'kith'): IndexedDbStorage {
     async destroy() {
       if (!(await available)) return; // The browser blocks storage.
       await close();
-      await result(indexedDB.deleteDatabase(name));
+      const request = indexedDB.deleteDatabase(name);
+      // A suspended tab blocks the deletion, which then finishes by itself when that tab resumes or closes.
+      await Promise.race([result(request), new Promise((resolve) => (request.onblocked = resolve))]);
     },
   };
 }

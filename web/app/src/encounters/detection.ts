@@ -38,7 +38,7 @@ export async function startEncounters() {
   const opened = await openEncounters(kith, { scanner, isAtPrivatePlace, now: serverNow });
   encounters.value = opened;
   beforeErase.add(async () => {
-    await opened.turnOff();
+    opened.close();
     await stopRadio();
   });
   foreground.subscribe((isOpen) => isOpen && update()); // The user may have changed the permission.
