@@ -311,10 +311,13 @@ func (r *Reader) CanVisit() bool {
 	return OpenToStrangers(info) && info.DissolvedAt == 0 && !Bans.Has(r.v, pb.BanKey{User: r.who.Number})
 }
 
-// CanSeeUser reports whether userID is visible to the reader. In tribes and threads, a block hides two
+// CanSeeUser reports whether userID is visible to the reader. In tribes and comments, a block hides two
 // users from each other. This also applies to moderators, who bypass blocks only to read posts.
 func (r *Reader) CanSeeUser(userID string) bool {
-	return !HasPerReaderVisibility(r.v) || userID == "" || userID == r.who.User || r.who.IsTenant() || r.askAuthor(userID, pb.Readers_MEMBERS).GetYes()
+	if !HasPerReaderVisibility(r.v) || IsGroupThread(r.v) {
+		return true
+	}
+	return userID == "" || userID == r.who.User || r.who.IsTenant() || r.askAuthor(userID, pb.Readers_MEMBERS).GetYes()
 }
 
 // PrefetchUser prefetches the asks of CanSeeUser, without counting toward QueryCount. Call it inside

@@ -236,6 +236,12 @@ func (tx *Tx) SignalTo(users []uint64, body proto.Message) {
 	tx.signals[len(tx.signals)-1].Audience = &Audience{Users: slices.Compact(to)}
 }
 
+// SignalFromCaller is like SignalTo, but names the caller even if the entity has no author number for them.
+func (tx *Tx) SignalFromCaller(users []uint64, body proto.Message) {
+	tx.SignalTo(users, body)
+	tx.signals[len(tx.signals)-1].By = tx.caller.User
+}
+
 // SignalAnonymous is SignalTo for a signal without an author.
 func (tx *Tx) SignalAnonymous(users []uint64, body proto.Message) {
 	tx.SignalTo(users, body)

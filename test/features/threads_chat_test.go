@@ -49,6 +49,11 @@ func TestThreads_TypingFollowsTheRulesOfTheGroup(t *testing.T) {
 	if got := audienceOf(discreet); len(got) != 0 {
 		t.Errorf("audience of a discreet member = %v, want none", got)
 	}
+	rows := s.CountRows("Member")
+	audienceOf(reader)
+	if s.CountRows("Member") != rows {
+		t.Error("typing has recorded the user in the thread")
+	}
 	if _, err := s.Try(newcomer, "Typing.Type", &pb.TypeRequest{ConversationId: thread}); err == nil {
 		t.Error("a member who cannot read the thread can type in it")
 	}
@@ -71,6 +76,7 @@ func TestThreads_MembersVoteInAPoll(t *testing.T) {
 	closePoll := &pb.ClosePollRequest{ConversationId: thread, Seq: poll}
 
 	do[*pb.PollVoteResponse](s, cat, "Polls.Vote", vote)
+	s.Block(cat, owner) // As in the group, a block hides no voter.
 	if got := do[*pb.PollVotersResponse](s, owner, "Polls.Voters", voters).Voters; len(got) != 1 || got[0].UserId != "cat" {
 		t.Errorf("voters = %v, want cat", got)
 	}

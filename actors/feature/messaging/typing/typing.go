@@ -23,7 +23,7 @@ var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[i
 		"always typing."})
 
 func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
-	me, err := conversation.RequireSender(tx)
+	me, err := conversation.RequireSender(&tx.View) // With tx, a thread would store the user as a participant.
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func signalInThread(tx *entity.Tx, signal *pb.Typed) error {
 		_, isBlocked := slices.BinarySearch(blocked.Users, number)
 		return isBlocked
 	})
-	tx.SignalTo(users, signal)
+	tx.SignalFromCaller(users, signal)
 	return nil
 }
 
