@@ -1,7 +1,15 @@
 import { batch, computed, signal, untracked, type ReadonlySignal } from '@preact/signals-core';
 import { createCache, type Cache } from './cache.ts';
 import { countUnread, listChats, type Chat } from './chat.ts';
-import { codeExpired, codeSignedOut, createCore, revokedReasons, type Core, type Person, type SyncEvent } from './core.ts';
+import {
+  codeExpired,
+  codeSignedOut,
+  createCore,
+  revokedReasons,
+  type Core,
+  type Person,
+  type SyncEvent,
+} from './core.ts';
 import { createDeliveryReports } from './delivery.ts';
 import { encryptionRequired, guardEncryptedChats } from './encrypted-chats.ts';
 import { withEpoch } from './epoch.ts';

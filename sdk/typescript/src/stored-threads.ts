@@ -111,8 +111,10 @@ export function createStoredThreads({ connection, store, sync, throttle, timers,
       const { threads = [], before = 0 } = await connection.call('Threads.List', { conversation_id: chat, ...range });
       for (const { item } of checked) {
         const listed = threads.find((thread) => thread.seq === item.seq);
-        if (listed) update(listed);
-        else if (item.seq! < before)
+        if (listed) {
+          update(listed);
+          markStale(item.thread_id!, false); // The list does not show edits.
+        } else if (item.seq! < before)
           markStale(item.thread_id!, true); // The page has ended before it.
         else if (item.replies && !isOpen(item.thread_id!)) forget((thread) => thread.item.thread_id === item.thread_id);
       }
