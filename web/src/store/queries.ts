@@ -79,13 +79,15 @@ interface Options<T> extends QueryOptions<T> {
   quiet?: boolean;
   /** Also shows a permanent error, for a screen that has no text for it. */
   showsRefusal?: boolean;
+  /** Reports whether a refetch on return to the page would move content that the user is reading. */
+  keepsPlace?: () => boolean;
 }
 
 /** useLoadStatus reports a query that has nothing to show to LoadStatus. Offline, the status banner explains the wait. */
 function useLoadStatus<T>(query: Query<T>, { quiet, showsRefusal }: Options<T>): void {
   useEffect(() => {
     if (quiet) return;
-    const hasAnswered = computed(() => query.hasAnswered.value && query.data.value !== null);
+    const hasAnswered = computed(() => query.hasAnswered.value && (query.data.value !== null || !query.error.value));
     return effect(() => {
       if (hasAnswered.value || !connected.value) return;
       const error = query.error.value;
@@ -112,7 +114,7 @@ export function useQuery<T>(fetcher: Fetcher<T>, stale?: StaleCheck, options: Op
   useEvents((event) => {
     if ((event.type === 'Connected' && ownsData) || stale?.(event)) throttled(query.refetch);
   });
-  usePageReturn(() => ownsData && throttled(query.refetch));
+  usePageReturn(() => ownsData && !options.keepsPlace?.() && throttled(query.refetch));
   useLoadStatus(query, options);
   return [query.data, query.refetch, query.error] as const;
 }
@@ -162,7 +164,7 @@ export function usePagedQuery<P extends { cursor?: string }, T>(
     (event) => {
       if (event.type === 'Connected' || stale?.(event)) return (want.anew = true);
     },
-    options,
+    { ...options, keepsPlace: (): boolean => (listed.peek()?.pages ?? 0) > 1 },
   );
   const list = listed.value;
   const more = () => {
