@@ -31,6 +31,8 @@ type RequestInfo struct {
 	Header  func(name string) string
 	MayRead bool         // see Exchange.MayRead
 	Allowed func() error // see Exchange.AccessCheck
+	// Watch calls left if the client disconnects. The handler must call stop before it returns.
+	Watch func(left func()) (stop func())
 }
 
 // Handle passes the `gateway` methods of the named .proto services to h. Call it before Serve. It returns
@@ -69,6 +71,7 @@ func (s *Server) callHandler(x *Exchange, req proto.Message) (proto.Message, *Pr
 		info.Header = x.Header
 		info.MayRead = x.MayRead()
 		info.Allowed = x.AccessCheck()
+		info.Watch = func(left func()) func() { return x.Conn().Watch(left) }
 	}
 	reply, err := handler.Answer(info, req)
 	if info.SetCookie != nil {

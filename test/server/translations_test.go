@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/gateway/client"
 	"kith.example/internal/demo/fakemodel"
 	"kith.example/internal/server/servertest"
 )
@@ -485,4 +487,33 @@ func TestTranslations_CoalesceConcurrentRequests(t *testing.T) {
 	for range 18 {
 		(<-ended).Want(t, 200, "hola")
 	}
+}
+
+func TestTranslations_EndWhenTheClientDisconnects(t *testing.T) {
+	t.Parallel()
+	b := newTranslationFixture(t)
+	started, ended := make(chan bool, 1), make(chan bool, 1)
+	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
+		// A read error makes the test fail.
+		if body, _ := io.ReadAll(r.Body); !strings.Contains(string(body), "hangs") {
+			textResponse("hola")(w, r)
+			return
+		}
+		started <- true
+		select {
+		case <-r.Context().Done():
+			ended <- true
+		case <-t.Context().Done():
+		}
+	})
+	token := b.DeviceToken(t, "bob-5582", "phone", time.Minute)
+	for range 4 { // One more than a user may have at once.
+		request := fmt.Appendf(nil, `{"conversation_id":%s,"seq":%s,"language":"es"}`, b.group, b.send("hangs"))
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() { _, _ = client.Post(ctx, b.HTTPURL(), token, "Translations.Translate", request) }() // It is canceled.
+		servertest.Receive(t, started)
+		cancel()
+		servertest.Receive(t, ended)
+	}
+	b.translate(b.bob, b.send("hello"), "es").Want(t, 200, "hola")
 }

@@ -157,6 +157,7 @@ func (s *Service) Stop() { s.stop() }
 type request struct {
 	*Service
 	*tenant
+	ctx       context.Context // canceled when the client disconnects or the service stops
 	caller    entity.Caller
 	allowed   func() error // returns an error once the device is signed out or the key is revoked
 	place     *pb.OriginalRequest
@@ -188,6 +189,11 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		return nil, errTooManyConcurrentTranslations
 	}
 	defer lease.Release()
+	ctx, cancel := context.WithCancel(s.ctx)
+	defer cancel()
+	stopWatching := from.Watch(cancel)
+	defer stopWatching()
+	v.ctx = ctx
 	switch req := req.(type) {
 	case *pb.TranslateRequest:
 		v.place = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}
@@ -300,10 +306,13 @@ func (v *request) acquireSlot(o *provider) (end func(), err error) {
 
 // callProvider runs do with the provider's timeout. Users get only a generic error; the cause is logged
 // once per outage.
-func (v *request) callProvider(o *provider, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, llm.ErrTooLong)
+func (v *request) callProvider(parent context.Context, o *provider, do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeoutCause(parent, o.timeout, llm.ErrTooLong)
 	defer cancel()
 	err := do(ctx)
+	if err != nil && parent.Err() != nil { // The provider is not at fault, and may have done the work.
+		return errTranslationServiceUnavailable.With(o.name)
+	}
 	if errors.Is(err, llm.ErrTooLarge) {
 		return errTranslationFailed.With(o.name)
 	}
@@ -311,7 +320,7 @@ func (v *request) callProvider(o *provider, do func(context.Context) error) erro
 		o.down.Store(false)
 		return err
 	}
-	if !o.down.Swap(true) && v.ctx.Err() == nil {
+	if !o.down.Swap(true) {
 		v.Log.Warn("translation or transcription provider failed", "tenant", v.Name, "server", o.name, "error", err)
 	}
 	failed := errTranslationServiceUnavailable.With(o.name)

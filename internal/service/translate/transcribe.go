@@ -97,7 +97,7 @@ func (v *request) callTranscriber(r recording) (text string, err error) {
 	if err := processors.Transcriber.Admit(r); err != nil {
 		return "", err
 	}
-	err = v.callProvider(&v.transcribing, func(ctx context.Context) (err error) {
+	err = v.callProvider(v.ctx, &v.transcribing, func(ctx context.Context) (err error) {
 		text, err = v.transcriber.Transcribe(ctx, llm.Audio{Data: r.Sound.Data, Name: "voice." + r.Sound.Extension, Type: r.Sound.Mime})
 		return err
 	})

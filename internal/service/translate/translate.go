@@ -136,7 +136,8 @@ func (v *request) review(original *pb.OriginalResponse, text string) error {
 type flight struct {
 	done chan struct{}
 	result
-	err error
+	err         error
+	isAbandoned bool // the reader who started it has disconnected, so another must start again
 }
 
 // sharedTranslation translates a message once for all of its readers, and guards against two side
@@ -166,7 +167,14 @@ func (v *request) sharedTranslation(original *pb.OriginalResponse, language stri
 		v.runFlight(f, k, translationInput{original.Text, language}, began)
 	}
 	end()
-	<-f.done
+	select {
+	case <-f.done:
+	case <-v.ctx.Done():
+		return result{}, errTranslationServiceUnavailable.With(v.translating.name)
+	}
+	if joined && f.isAbandoned {
+		return v.sharedTranslation(original, language)
+	}
 	select {
 	case <-time.After(f.took - v.Steady().Sub(began)):
 	case <-v.ctx.Done():
@@ -185,6 +193,7 @@ func (v *request) runFlight(f *flight, k key, q translationInput, began time.Tim
 	}
 	f.err = errors.New("translation aborted") // Waiters get this error if the call panics.
 	f.result, f.err = v.callTranslator(q)
+	f.isAbandoned = f.err != nil && v.ctx.Err() != nil
 	f.took = v.Steady().Sub(began)
 	if f.err == nil {
 		v.cache.put(k, f.result, v.Steady())
@@ -195,7 +204,7 @@ func (v *request) callTranslator(q translationInput) (r result, err error) {
 	if err := processors.Translator.Admit(q); err != nil {
 		return r, err
 	}
-	err = v.callProvider(&v.translating, func(ctx context.Context) (err error) {
+	err = v.callProvider(v.ctx, &v.translating, func(ctx context.Context) (err error) {
 		if r, err = v.translator.translate(ctx, q); err == nil && (len(r.text) > q.maxResultBytes() || stripControls(r.text) == "") {
 			return llm.ErrTooLarge
 		}
@@ -228,7 +237,7 @@ func (v *request) targets() ([]string, error) {
 	l.Lock()
 	defer l.Unlock()
 	if now := v.Steady(); now.After(l.until) {
-		l.err = v.callProvider(&v.translating, func(ctx context.Context) error {
+		l.err = v.callProvider(v.Service.ctx, &v.translating, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeoutCause(ctx, listTime, llm.ErrSilent)
 			defer cancel()
 			codes, err := v.translator.targets(ctx)
