@@ -49,6 +49,7 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 	case i >= 0:
 		deleteGrant(tx, all[i].Id)
 	}
+	forfeit(tx, func(old *pb.Grant) bool { return replaces(g, old) })
 	if seq := tx.Emit(&pb.GrantsChanged{}); g.Id == 0 {
 		g.Id = seq
 	}
@@ -227,7 +228,11 @@ func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 // onConsentGiven deletes grants that predate a renewed consent, because they were given for a different
 // model provider.
 func onConsentGiven(tx *entity.Tx, given *pb.ConsentGiven) error {
-	if given.Purpose != askPurpose.Name || len(validGrants(tx)) == 0 {
+	if given.Purpose != askPurpose.Name {
+		return nil
+	}
+	forfeit(tx, func(*pb.Grant) bool { return true })
+	if len(validGrants(tx)) == 0 {
 		return nil
 	}
 	return onConsentWithdrawn(tx, &pb.ConsentWithdrawn{Purpose: askPurpose.Name})

@@ -21,6 +21,9 @@ const (
 	openFor = maxAnswerTime + time.Minute
 	// deleteTextsBatch limits how many UseTexts rows one Step deletes.
 	deleteTextsBatch = 200
+	// A user can provoke a failure, so at most maxRefunds of the day's last refundWindow questions are refunded.
+	maxRefunds   = 10
+	refundWindow = 100
 )
 
 var (
@@ -189,7 +192,7 @@ func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutco
 		use.Ending = pb.Generated_WITHDRAWN
 	}
 	uses.Put(tx, key, use)
-	if !use.ByApi && isServerFailure(use.Ending) { // An API client could provoke failures without limit.
+	if !use.ByApi && isServerFailure(use.Ending) && recentFailures(tx) <= maxRefunds {
 		refund(tx, q)
 	}
 	leads, _ := kept.Get(tx, keptKey(q))
@@ -206,6 +209,22 @@ func isServerFailure(ending pb.Generated_Ending) bool {
 	return ending == pb.Generated_FAILED || ending == pb.Generated_SILENT || ending == pb.Generated_UNREVIEWED
 }
 
+// recentFailures counts the failed answers among the last refundWindow questions of the past day.
+func recentFailures(v entity.Viewer) (failures int) {
+	since := v.Now().Add(-day).UnixMilli()
+	read := 0
+	for _, use := range uses.ScanBefore(v, pb.AssistantUseKey{Hour: math.MaxUint32}) {
+		read++
+		if read > refundWindow || use.At < since {
+			break
+		}
+		if isServerFailure(use.Ending) {
+			failures++
+		}
+	}
+	return failures
+}
+
 // refund returns a question's share of the quota and its single-use grants, so that the user can ask again. The grants
 // keep their expiry.
 func refund(tx *entity.Tx, q *pb.OpenQuestion) {
@@ -213,12 +232,29 @@ func refund(tx *entity.Tx, q *pb.OpenQuestion) {
 		questionCounts.Put(tx, &pb.QuestionQuota{CountsUntil: dailyQuota(tx).UseMany(tx.Now(), count.CountsUntil, -1)})
 	}
 	for _, g := range q.Grants {
-		current := validGrants(tx)
-		isReplaced := slices.ContainsFunc(current, func(other *pb.Grant) bool { return replaces(other, g) })
-		if g.Once && g.Until > tx.Now().UnixMilli() && !isReplaced && len(current) < maxGrants {
+		if g.Once && g.Until > tx.Now().UnixMilli() && len(validGrants(tx)) < maxGrants {
 			grants.Put(tx, pb.GrantKey{Number: g.Id}, proto.CloneOf(g))
 			tx.EmitAnonymous(&pb.GrantsChanged{})
 		}
+	}
+}
+
+// forfeit keeps refund from returning the matching single-use grants of open questions. The answers can still use them
+// until they expire.
+func forfeit(tx *entity.Tx, which func(*pb.Grant) bool) {
+	matches := func(g *pb.Grant) bool { return g.Once && which(g) }
+	var keys []pb.OpenQuestionKey
+	for key, q := range openQuestions.Scan(tx, nil) {
+		if slices.ContainsFunc(q.Grants, matches) {
+			keys = append(keys, key)
+		}
+	}
+	for _, key := range keys {
+		q := openQuestions.Edit(tx, key)
+		for _, g := range q.Grants {
+			g.Once = g.Once && !matches(g)
+		}
+		openQuestions.Put(tx, key, q)
 	}
 }
 
