@@ -54,6 +54,9 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	}
 	key := user.NoticeKey(row)
 	old, _ := user.PostNotices.Get(tx, key)
+	if row.StartsAt != 0 && old.GetStartsAt() != 0 { // One notice covers all dates of a deleted meetup, and names the first.
+		row.StartsAt = min(row.StartsAt, old.StartsAt)
+	}
 	by := cmp.Or(req.By, tx.Caller().User)
 	switch account, _ := user.Accounts.Get(tx); {
 	case account.GetUserId() != req.UserId:
