@@ -30,17 +30,17 @@ export function indexedDbStorage(name = 'kith'): IndexedDbStorage {
         throw error;
       }
       transaction.commit(); // Commit explicitly, or a closing page could lose the write.
-      await new Promise((resolve, reject) => {
-        transaction.oncomplete = resolve;
-        transaction.onabort = () => reject(transaction.error); // A full disk fails the commit, not the puts.
-      });
+      await finished(transaction);
     },
     close,
     async destroy() {
       if (!(await available)) return; // The browser blocks storage.
+      // A suspended tab blocks the deletion until it resumes or closes, so the rows go first.
+      await begin('readwrite')
+        .then((rows) => finished(rows.clear().transaction!))
+        .catch(() => {}); // Another tab has closed the connection to delete the database.
       await close();
       const request = indexedDB.deleteDatabase(name);
-      // A suspended tab blocks the deletion, which then finishes by itself when that tab resumes or closes.
       await Promise.race([result(request), new Promise((resolve) => (request.onblocked = resolve))]);
     },
   };
@@ -58,4 +58,10 @@ const result = <T>(request: IDBRequest<T>) =>
   new Promise<T>((resolve, reject) => {
     request.onsuccess = () => resolve(request.result);
     request.onerror = () => reject(request.error);
+  });
+
+const finished = (transaction: IDBTransaction) =>
+  new Promise((resolve, reject) => {
+    transaction.oncomplete = resolve;
+    transaction.onabort = () => reject(transaction.error); // A full disk fails the commit, not the puts.
   });
