@@ -79,4 +79,5 @@ export const groups: Rolldown.CodeSplittingGroup[] = [
     test: new RegExp(`/web/src/(${directories.join('|')})(/|$)`),
     name: (id: string, context: Rolldown.ChunkingContext) => (importsLarge(id, context) ? null : chunk),
   })),
+  { name: 'files', test: /\/messaging\/files\/(local|encrypted)\.ts$/ },
 ];

@@ -454,6 +454,7 @@ export const en = {
     left: (name: string) => `You’re no longer in ${name}`,
   },
   unsentText: 'Your unsent text',
+  notConfirmed: 'Not confirmed',
   wasNotSent: 'Not sent',
   youWereRemoved: 'You were removed from this chat',
   onlyByAdmin: 'Only an admin can invite you again.',

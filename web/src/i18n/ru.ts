@@ -429,6 +429,7 @@ export const ru: Text = {
     left: (name) => `Вы больше не участник чата «${name}»`,
   },
   unsentText: 'Ваш неотправленный текст',
+  notConfirmed: 'Не подтверждено',
   wasNotSent: 'Не отправлено',
   youWereRemoved: 'Вас удалили из этого чата',
   onlyByAdmin: 'Снова пригласить вас может только администратор.',

@@ -399,6 +399,7 @@ export const zh: Text = {
     left: (name) => `你已不在“${name}”中`,
   },
   unsentText: '你未发送的文字',
+  notConfirmed: '未确认',
   wasNotSent: '未发送',
   youWereRemoved: '你已被移出此聊天',
   onlyByAdmin: '只有管理员可以再次邀请你。',

@@ -43,7 +43,7 @@ import { unsentDrafts } from '../../store/unsent-drafts.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
 import { Lock } from '../../components/lock.tsx';
 import { chatListButtons, chatListNotices, chatListPlaceholders } from '../../slots/chat-list.ts';
-import { currentPlace, openPlace } from './place.ts';
+import { closePlace, currentPlace, openPlace } from './place.ts';
 import { missedCallFrom } from '../../store/missed-calls.ts';
 
 const kinds = {
@@ -94,7 +94,7 @@ export function Chats() {
     <section class="side" aria-label={t.chats}>
       <header class="bar">
         {place !== 'chats' && (
-          <button class="icon back" aria-label={t.back} onClick={() => openPlace('chats')}>
+          <button class="icon back" aria-label={t.back} onClick={closePlace}>
             <Icon name="back" />
           </button>
         )}

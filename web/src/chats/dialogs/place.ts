@@ -11,8 +11,15 @@ const storePlace = () => history.replaceState({ ...history.state, place: current
 
 export function openPlace(place: Place): void {
   storePlace();
-  history.pushState({ place }, '');
+  history.pushState({ place, opensPlace: true }, '');
   currentPlace.value = place;
+}
+
+/** closePlace returns to the chats without adding a history entry. */
+export function closePlace(): void {
+  if (history.state?.opensPlace) return history.back();
+  currentPlace.value = 'chats';
+  storePlace();
 }
 
 // This event also fires for a link, whose entry has no state yet.

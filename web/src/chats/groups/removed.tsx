@@ -17,7 +17,7 @@ export function RemovedMembers({ conversation: conversation_id }: { conversation
       return { items: users, cursor: next };
     },
     (page) => page.items,
-    undefined,
+    (event) => event.type === 'MemberRemoved' && event.conversation === conversation_id,
     (user) => user.user_id,
     { showsRefusal: true },
   );

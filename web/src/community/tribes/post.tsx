@@ -295,7 +295,7 @@ export function Body({
           <Lazy
             load={gallery}
             name="Gallery"
-            props={{ content, conversation, ...(sending ? { sending } : { message }) }}
+            props={{ content, conversation, sending, message: sending && !seq ? undefined : message }}
             quiet
           />
         </div>

@@ -48,7 +48,9 @@ interface Props extends Omit<AttachmentProps, 'content'> {
  * Tile shows a thumbnail, loaded only while it is within one screen of the viewport. `stop` makes it a tab
  * stop, and `open` overrides the click action.
  */
-export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
+export function Tile({ item, index, grow, stop, label, open, conversation, message: sent, sending }: Props) {
+  const isQueued = sending?.parts?.some((part) => part.as === (item.image ?? item.video)?.media?.ref);
+  const message = isQueued ? undefined : sent; // An edit can mix new files with sent ones.
   const clip =
     message && isInlineVideo(item.video) && !isEncryptedFile(item.video?.media?.ref) ? item.video : undefined;
   const loops = clip?.animation && allowsMotion();

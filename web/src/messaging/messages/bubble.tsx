@@ -304,7 +304,7 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
         {error ? (
           <button class="retry" tabIndex={-1} onClick={choose}>
             <Icon name="warn" small />
-            {!isResendable ? t.wasNotSent : mayBeSent(sending) ? t.tryAgain : t.notSent}
+            {failureLabel(isResendable, mayBeSent(sending))}
           </button>
         ) : (
           <>
@@ -316,4 +316,9 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
       <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
     </div>
   );
+}
+
+function failureLabel(isResendable: boolean, mayHaveArrived: boolean): string {
+  if (isResendable) return mayHaveArrived ? t.tryAgain : t.notSent;
+  return mayHaveArrived ? t.notConfirmed : t.wasNotSent;
 }
