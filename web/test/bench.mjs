@@ -127,8 +127,8 @@ async function storedChats() {
   for (const { name } of await indexedDB.databases()) {
     const database = await resultOf(indexedDB.open(name));
     for (const store of database.objectStoreNames) {
-      const chats = await resultOf(database.transaction(store).objectStore(store).get('dialogs'));
-      most = Math.max(most, chats?.length ?? 0);
+      const row = await resultOf(database.transaction(store).objectStore(store).get('cache:dialogs'));
+      most = Math.max(most, row?.[1].length ?? 0);
     }
     database.close();
   }
