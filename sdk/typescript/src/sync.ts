@@ -192,14 +192,14 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     if (connected.value) return;
     const now = ctx.serverNow();
     for (const [id, d] of dialogs.value) {
-      const current = log(id);
+      const rows = store.logs.get(id)?.value.rows ?? [];
       const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };
-      const gone = expired([...current.value.rows, ...preview.rows, ...(openChats.get(id)?.value?.rows ?? [])], now);
+      const gone = expired([...rows, ...preview.rows, ...(openChats.get(id)?.value?.rows ?? [])], now);
       if (!gone.length) continue;
       changeLog(id, (part) => without(part, gone));
       updateDialog(id, () => ({
         ...d,
-        state: { ...d.state, last: without(preview, gone).rows[0] ?? current.value.rows.findLast(isMessage) },
+        state: { ...d.state, last: without(preview, gone).rows[0] ?? log(id).value.rows.findLast(isMessage) },
       }));
       for (const seq of new Set(gone))
         emit({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
