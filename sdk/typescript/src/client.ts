@@ -218,7 +218,7 @@ export class KithClient {
     this.unreadCount = observable(() => countUnread(this.chats.value), core.onError);
     this.hasUnavailableChats = observable(() => core.sync.hasUnavailableChats.value, core.onError);
     this.sessionError = observable(() => this.#sessionError.value, core.onError);
-    this.#blobs = createQueuedBlobs(core);
+    this.#blobs = createQueuedBlobs(core, this.#storage);
     this.outbox = createOutbox(core, {
       stopped,
       sent,

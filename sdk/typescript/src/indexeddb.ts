@@ -63,5 +63,6 @@ const result = <T>(request: IDBRequest<T>) =>
 const finished = (transaction: IDBTransaction) =>
   new Promise((resolve, reject) => {
     transaction.oncomplete = resolve;
+    transaction.onerror = ({ target }) => reject((target as IDBRequest).error); // WebKit commits despite a failed put.
     transaction.onabort = () => reject(transaction.error); // A full disk fails the commit, not the puts.
   });
