@@ -24,7 +24,7 @@ browserTest('an invitation lets a user join without approval only if a moderator
   await eve.page.getByText('Your request was declined.').waitFor();
   assert.equal(await button(eve, 'Request to join').count(), 0);
   await eve.page.evaluate(() => location.assign('#/t/activity'));
-  await eve.page.getByRole('link', { name: /Your request to join was declined.*Club of/ }).click();
+  await eve.page.getByRole('link', { name: /Request declined.*Club of/ }).click();
 
   await ann.call('Groups.Invite', { request_id: 'eve', conversation_id, user_ids: [eve.id] });
   await button(eve, 'Join').click();

@@ -71,7 +71,12 @@ export function useRefreshOnScreen(conversation: number, box: RefObject<Element 
     const { top = 0, bottom = 0 } = box.current?.getBoundingClientRect() ?? {};
     if (bottom > 0 && top < innerHeight && !box.current!.closest('[inert]')) throttled(() => void refetch(), box);
   };
-  usePolling(refresh, connected.value, dialog(conversation)?.info?.large ? largePollInterval : pollInterval);
+  useConversationPolling(conversation, refresh);
+}
+
+/** useConversationPolling calls `poll` regularly while the client is connected, and less often in a large conversation. */
+export function useConversationPolling(conversation: number, poll: () => unknown): void {
+  usePolling(poll, connected.value, dialog(conversation)?.info?.large ? largePollInterval : pollInterval);
 }
 
 interface Options<T> extends QueryOptions<T> {

@@ -1,10 +1,11 @@
 // Small meetup helpers that other screens can import without loading the meetup UI.
 
 import { call } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { MeetupItem } from '@kith/sdk/types';
 import { toTribe } from '../route.ts';
 import type { SyncEvent } from './sync.ts';
-import { affectsVisibility, useQuery } from './queries.ts';
+import { affectsVisibility, useConversationPolling, useQuery } from './queries.ts';
 
 /** toDate returns the URL of a meetup's post with the item's date selected. */
 export const toDate = ({ conversation_id = 0, seq = 0, date = 0, dates }: MeetupItem) =>
@@ -36,5 +37,6 @@ export function useUpcoming(conversation_id: number) {
         ? affectsMeetup(event, conversation_id)
         : Boolean(coming.value?.some((g) => affectsMeetup(event, conversation_id, g.seq))),
   );
+  useConversationPolling(conversation_id, () => coming.value?.length && throttled(renew)); // Others' RSVPs send no event.
   return { coming: coming.value ?? [], renew };
 }

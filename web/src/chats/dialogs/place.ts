@@ -17,7 +17,10 @@ export function openPlace(place: Place): void {
 
 /** closePlace returns to the chats without adding a history entry. */
 export function closePlace(): void {
-  if (history.state?.opensPlace) return history.back();
+  if (history.state?.opensPlace) {
+    history.back();
+    return;
+  }
   currentPlace.value = 'chats';
   storePlace();
 }
