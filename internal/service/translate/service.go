@@ -307,6 +307,9 @@ func (v *request) acquireSlot(o *provider) (end func(), err error) {
 // callProvider runs do with the provider's timeout. Users get only a generic error; the cause is logged
 // once per outage.
 func (v *request) callProvider(parent context.Context, o *provider, do func(context.Context) error) error {
+	if parent.Err() != nil {
+		return refundableError{errTranslationServiceUnavailable.With(o.name)}
+	}
 	ctx, cancel := context.WithTimeoutCause(parent, o.timeout, llm.ErrTooLong)
 	defer cancel()
 	err := do(ctx)

@@ -167,13 +167,15 @@ func (v *request) sharedTranslation(original *pb.OriginalResponse, language stri
 		v.runFlight(f, k, translationInput{original.Text, language}, began)
 	}
 	end()
-	select {
-	case <-f.done:
-	case <-v.ctx.Done():
-		return result{}, errTranslationServiceUnavailable.With(v.translating.name)
-	}
-	if joined && f.isAbandoned {
-		return v.sharedTranslation(original, language)
+	if joined {
+		select {
+		case <-f.done:
+		case <-v.ctx.Done():
+			return result{}, errTranslationServiceUnavailable.With(v.translating.name)
+		}
+		if f.isAbandoned {
+			return v.sharedTranslation(original, language)
+		}
 	}
 	select {
 	case <-time.After(f.took - v.Steady().Sub(began)):

@@ -32,8 +32,6 @@ export function createCache(storage: UserStorage, onError: (error: unknown) => v
   const dirty = new Set<string>();
   let isWriter = false;
   let isCleared = false;
-  /** Set until the first write after a takeOver has listed the stored rows, which would otherwise slow down the start. */
-  let hasForeignRows = false;
   let scheduled = false;
   let failing = false;
   let lastWrite = Promise.resolve();
@@ -87,14 +85,11 @@ export function createCache(storage: UserStorage, onError: (error: unknown) => v
   async function write() {
     scheduled = false;
     if (!isWriter) return;
-    let changes: (readonly [string, unknown])[] = [];
+    const changes = [...dirty].map((key) => [key, isCleared ? undefined : readers.get(key)?.()] as const);
+    if (!changes.length) return;
+    dirty.clear();
     try {
-      if (hasForeignRows) for (const key of (await storage.read(prefix)).keys()) dirty.add(key);
-      if (!isWriter) return;
-      hasForeignRows = false;
-      changes = [...dirty].map((key) => [key, isCleared ? undefined : readers.get(key)?.()] as const);
-      dirty.clear();
-      if (changes.length) await storage.writeDurably(changes);
+      await storage.writeDurably(changes);
       failing = false;
     } catch (error) {
       for (const [key] of changes) dirty.add(key);
@@ -107,7 +102,7 @@ export function createCache(storage: UserStorage, onError: (error: unknown) => v
 
   /** takeOver replaces the cache that another tab wrote, which may match a different sync token. */
   async function takeOver() {
-    hasForeignRows = true;
+    for (const key of (await storage.read(prefix)).keys()) markDirty(key);
     for (const key of readers.keys()) markDirty(key);
     isWriter = true;
     if (!isCleared) return;

@@ -3,11 +3,9 @@
 
 import { signal } from '@preact/signals';
 import type { Draft } from '@kith/sdk/types';
-import { connected } from '../api/socket.ts';
 import type { Dialog } from './dialog.ts';
 import { perConversation } from './per-conversation.ts';
-import { isEncrypted } from './encrypted.ts';
-import { discard, pending, enqueue } from './outbox.ts';
+import { pending, enqueue } from './outbox.ts';
 import { load, save } from './persist.ts';
 import { updateDialog, dialog } from './state.ts';
 import { onReset } from './sync.ts';
@@ -74,25 +72,7 @@ export function forgetLocalDraft(conversation: number) {
 
 export function setDraft(conversation: number, what: Draft) {
   begun(conversation).value = { ...draftIn(conversation), ...what };
-  clearTimeout(storeTimer);
-  storeTimer = setTimeout(storeDrafts, storeDelay);
 }
-
-/** The pause in typing after which storeDrafts runs, in ms. */
-const storeDelay = 500;
-
-let storeTimer: ReturnType<typeof setTimeout> | undefined;
-
-/**
- * storeDrafts saves the drafts that depend on this device's storage, because WebKit drops writes that start while the
- * page unloads. Other drafts reach the server in time, and are not sent while the user is still writing.
- */
-function storeDrafts() {
-  for (const [conversation] of begun.all())
-    if (!connected.value || isEncrypted(conversation) || threads.rootOf(conversation)) saveDraft(conversation);
-}
-
-connected.subscribe((isConnected) => isConnected || queueMicrotask(storeDrafts));
 
 /** saveDraft sends local draft changes to the server. If the server rejects them, the local draft is kept. */
 export function saveDraft(conversation: number) {
@@ -110,7 +90,6 @@ export function saveDraft(conversation: number) {
   };
   if ((old.text ?? '') === text && old.reply_seq === reply_seq) return done();
   show();
-  if (!connected.value) for (const { id } of pending('Dialogs.SetDraft', conversation)) discard(id); // This one replaces them.
   enqueue('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(
     () => {
       show();
