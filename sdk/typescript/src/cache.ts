@@ -102,7 +102,7 @@ export function createCache(storage: UserStorage, onError: (error: unknown) => v
 
   /** takeOver replaces the cache that another tab wrote, which may match a different sync token. */
   async function takeOver() {
-    for (const key of (await storage.read(prefix)).keys()) markDirty(key);
+    for (const key of await storage.keys(prefix)) markDirty(key);
     for (const key of readers.keys()) markDirty(key);
     isWriter = true;
     if (!isCleared) return;

@@ -16,10 +16,11 @@ export function indexedDbStorage(name = 'kith'): IndexedDbStorage {
     sharedName: name,
     async read(prefix) {
       const rows = await begin('readonly');
-      const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`);
+      const range = startingWith(prefix);
       const [keys, values] = await Promise.all([result(rows.getAllKeys(range)), result(rows.getAll(range))]);
       return new Map(keys.map((key, i) => [key as string, values[i]]));
     },
+    keys: async (prefix) => (await result((await begin('readonly')).getAllKeys(startingWith(prefix)))) as string[],
     async write(changes) {
       const rows = await begin('readwrite');
       const { transaction } = rows;
@@ -53,6 +54,8 @@ async function open(name: string) {
   database.onversionchange = () => database.close(); // Lets another tab delete the database.
   return database;
 }
+
+const startingWith = (prefix: string) => IDBKeyRange.bound(prefix, `${prefix}\uffff`);
 
 const result = <T>(request: IDBRequest<T>) =>
   new Promise<T>((resolve, reject) => {

@@ -8,6 +8,8 @@ export interface Storage {
    * returned as its raw text. If other data was lost, as in a corrupt file, read reports it to `onError` once.
    */
   read(prefix: string, onError?: (error: unknown) => void): Promise<Map<string, unknown>>;
+  /** keys returns the keys that `read` would. Implement it if that is faster than reading the values. */
+  keys?(prefix: string): Promise<string[]>;
   /** write applies all changes or none, and resolves once they are durable. An undefined value deletes its key. */
   write(changes: readonly (readonly [key: string, value: unknown])[]): Promise<void>;
   /** Identifies a storage that browser tabs share. Their clients coordinate through Web Locks. */

@@ -84,6 +84,12 @@ export class UserStorage implements Storage {
     return rows;
   }
 
+  /** keys returns the keys of the rows that `read` would find in the storage. */
+  async keys(prefix: string): Promise<string[]> {
+    const stored = await this.base?.keys?.(this.#prefix + prefix).catch(() => undefined); // `read` handles the error.
+    return stored?.map((key) => key.slice(this.#prefix.length)) ?? [...(await this.read(prefix)).keys()];
+  }
+
   /** write stores changes. If the storage is optional and fails, it keeps them in memory. */
   async write(changes: Changes): Promise<void> {
     try {
