@@ -7,6 +7,7 @@ import type { Dialog } from './dialog.ts';
 import { perConversation } from './per-conversation.ts';
 import { pending, enqueue } from './outbox.ts';
 import { load, save } from './persist.ts';
+import { holdDraft, releaseDrafts, takeHeldDrafts } from './reloaded-drafts.ts';
 import { updateDialog, dialog } from './state.ts';
 import { onReset } from './sync.ts';
 import { threads } from './threads.ts';
@@ -110,6 +111,18 @@ onReset(() => {
 // Save drafts when the page is hidden, because the browser may then kill it without notice.
 for (const event of ['visibilitychange', 'pagehide']) {
   addEventListener(event, () => {
-    for (const [conversation] of begun.all()) saveDraft(conversation);
+    for (const [conversation, { value }] of begun.all()) {
+      if (value) holdDraft(conversation, value);
+      saveDraft(conversation);
+    }
+    if (event === 'visibilitychange' && !document.hidden) releaseDrafts();
   });
+}
+
+/** restoreDrafts brings back the drafts from just before a reload. Call it once the cache has loaded. */
+export function restoreDrafts(): void {
+  for (const { conversation, draft } of takeHeldDrafts()) {
+    begun(conversation).value ??= draft;
+    saveDraft(conversation);
+  }
 }

@@ -1,25 +1,19 @@
 // Keeps the temporary key in a sign-in QR code until the encryption engine has started, which can be after a reload.
+// If the browser blocks storage, the user links the device in Settings instead.
 
 import type { LinkKey } from '@kith/sdk/encryption/link';
+import { withSessionStorage } from './session-storage.ts';
 
 const place = 'kith-link-key';
 
-/** withStorage returns undefined if the browser blocks storage. The user then links the device in Settings. */
-function withStorage<T>(use: (storage: Storage) => T): T | undefined {
-  try {
-    return use(sessionStorage);
-  } catch {
-    return undefined;
-  }
-}
+export const keepLinkKey = (key: LinkKey) =>
+  withSessionStorage((storage) => storage.setItem(place, JSON.stringify(key)));
 
-export const keepLinkKey = (key: LinkKey) => withStorage((storage) => storage.setItem(place, JSON.stringify(key)));
-
-export const hasLinkKey = () => Boolean(withStorage((storage) => storage.getItem(place)));
+export const hasLinkKey = () => Boolean(withSessionStorage((storage) => storage.getItem(place)));
 
 /** takeLinkKey returns the key only once. */
 export const takeLinkKey = () =>
-  withStorage((storage): LinkKey | undefined => {
+  withSessionStorage((storage): LinkKey | undefined => {
     const stored = storage.getItem(place);
     storage.removeItem(place);
     return stored ? JSON.parse(stored) : undefined;

@@ -3,6 +3,7 @@
 
 import { reconnectOnChanges } from '../../api/reconnect.ts';
 import { inPortal } from '../../api/session.ts';
+import { restoreDrafts } from '../../store/drafts.ts';
 import { loadFeatures } from '../../store/features.ts';
 import { startPresence } from '../../store/presence.ts';
 import { startPush } from '../../messaging/push/entry.ts';
@@ -18,6 +19,7 @@ export async function startSession() {
   if (inPortal) return startSync();
   startPresence();
   await Promise.all([startSync({ loadFileRules }), loadFeatures()]);
+  restoreDrafts();
   if (!isEncryptionAvailable()) deviceState.value = 'unavailable';
   startPush();
   sessionStarts.all();
