@@ -51,10 +51,10 @@ const chunks = {
     'moderation/help',
     'moderation/sanctions',
     'moderation/rights',
-    'moderation/staff',
     'moderation/audit',
     'moderation/account-cases',
   ],
+  staff: ['moderation/staff'],
   'import-chat': ['messaging/imports'],
   portal: ['platform/portal'],
 };

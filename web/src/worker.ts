@@ -26,9 +26,12 @@ worker.addEventListener('fetch', (event) => {
     event.respondWith(kept(event.request));
 });
 
-/** Only locations, imports, exports, encryption, larger calls, code blocks and the developer portal need these files. */
+/**
+ * Only locations, imports, exports, encryption, larger calls, code blocks, suggested reminders, the jump to a date,
+ * staff and the developer portal need these files.
+ */
 const rarelyUsed =
-  /\/(h3-js|area|home-area|outlines|stays|leaflet|layers|marker|towns|sfu|livekit|passport|portal|import|export|zip|syntax|remux)|\.wasm$/;
+  /\/(h3-js|area|home-area|outlines|stays|leaflet|layers|marker|towns|sfu|livekit|passport|portal|import|export|zip|syntax|remux|chrono|(ru|zh)-dates|calendar|staff)|\.wasm$/;
 
 /** languageOf returns the language that a file is for, if it is only for one. */
 const languageOf = (path: string) => (path.includes('/hanzi') ? 'zh' : /\/(en|ru|zh)[-.]/.exec(path)?.[1]);
