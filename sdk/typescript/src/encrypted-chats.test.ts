@@ -9,7 +9,7 @@ function guarded(callServer: () => Promise<never>, encrypted = new Set<number>()
   const core = {
     hooks: {},
     connection: { callServer },
-    store: { dialogs: signal(new Map()) },
+    store: { storedThreads: new Set(), dialogs: signal(new Map()) },
     encrypted: { has: (id: number) => encrypted.has(id), add: (id: number) => encrypted.add(id) },
   } as unknown as Core;
   guardEncryptedChats(core, callServer);
