@@ -52,3 +52,7 @@ func RecordAudit(tx *entity.Tx, entry *pb.AuditEntry) {
 	log := AuditLog(tx.Self().Tenant)
 	tx.Tell(log, &pb.AppendAuditRequest{Log: log.ID, Entry: entry})
 }
+
+// OperatorKeyName is the key name under which the console acts. Users see it in their security log. It contains a space,
+// so no server key can have it.
+const OperatorKeyName = "the operator"

@@ -182,7 +182,13 @@ func TestUser_SuspendsAndSignsOut(t *testing.T) {
 	s.Post(t, "Devices.List", `{}`, bearer(laptop.access)...).Want(t, 200, `"method":"PASSWORD"`)
 	must(t, all.Execute(strings.NewReader("yes\n"), io.Discard))
 	s.refreshOn(t, laptop).Want(t, 401, "device_signed_out")
-	wantContains(t, "the audit log", s.auditedActions(t), "[user.suspend", "[user.reinstate", "[user.sign_out")
+	audited := s.auditedActions(t)
+	wantContains(t, "the audit log", audited, "[user.sign_out")
+	for _, action := range []string{"[user.suspend", "[user.reinstate"} {
+		if n := strings.Count(audited, action); n != 1 {
+			t.Errorf("the audit log has %d entries for %s], want 1", n, action)
+		}
+	}
 }
 
 func TestUserReset_RemovesRolesAndTellsTheUser(t *testing.T) {

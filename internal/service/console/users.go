@@ -15,9 +15,6 @@ import (
 	"kith.example/actors/user"
 )
 
-// actsAs is the name shown in a user's security log for actions taken in the console.
-const actsAs = "the operator"
-
 // A User is the response of POST /admin/user, and an item of POST /admin/users.
 type User struct {
 	ID           string    `json:"id"`
@@ -260,7 +257,7 @@ func (c *Console) resetAccess(operator string, req userRequest) (ResetLink, erro
 	if err != nil {
 		return ResetLink{}, err
 	}
-	ticket, expiresAt, err := c.SignIn.ResetAccess(entity.KeyCaller(t.number, actsAs, req.User))
+	ticket, expiresAt, err := c.SignIn.ResetAccess(entity.KeyCaller(t.number, trust.OperatorKeyName, req.User))
 	if err != nil {
 		return ResetLink{}, err
 	}
@@ -297,7 +294,7 @@ func (t tenant) requireUser(id string) error {
 }
 
 func (t tenant) call(as string, req proto.Message) (proto.Message, error) {
-	return t.callAs(entity.KeyCaller(t.number, actsAs, as), req)
+	return t.callAs(entity.KeyCaller(t.number, trust.OperatorKeyName, as), req)
 }
 
 func (t tenant) callAs(caller entity.Caller, req proto.Message) (proto.Message, error) {

@@ -165,7 +165,7 @@ func keyActionHook(m *entity.Method) (entity.CommandHook, error) {
 		return nil, nil
 	}
 	return func(tx *entity.Tx, _ proto.Message) error {
-		if !tx.Caller().IsTenant() || !tx.HasWrites() {
+		if !tx.Caller().IsTenant() || tx.Caller().Key() == trust.OperatorKeyName || !tx.HasWrites() {
 			return nil
 		}
 		entry := &pb.AuditEntry{Action: m.Audit}
