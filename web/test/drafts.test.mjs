@@ -10,9 +10,20 @@ const draftOf = async (person, talk) =>
 browserTest('a draft outlasts a reload', async (fixture) => {
   const { ann, talk } = await fixture.chat();
   await ann.begins('half a thought');
+  await ann.page.addInitScript(() => {
+    const { get, set } = Object.getOwnPropertyDescriptor(HTMLTextAreaElement.prototype, 'value');
+    Object.defineProperty(HTMLTextAreaElement.prototype, 'value', {
+      get,
+      set(text) {
+        globalThis.wasCleared ||= Boolean(this.value && !text);
+        set.call(this, text);
+      },
+    });
+  });
   await ann.page.reload();
   await until('half a thought', () => draftOf(ann, talk));
   await until('half a thought', () => ann.field.inputValue());
+  assert.equal(await ann.page.evaluate(() => globalThis.wasCleared), false);
   await ann.field.press('Enter');
   await until(undefined, () => draftOf(ann, talk));
   await until('', () => ann.field.inputValue());

@@ -10,7 +10,7 @@ import { invoke } from './encryption.ts';
 import { outboxRules, type OutboxItem } from './outbox.ts';
 import { contentOf } from './pending-messages.ts';
 import { eraseOtherData } from './persist.ts';
-import { dialog, log, me } from './state.ts';
+import { dialog, log, me, updateDialog } from './state.ts';
 
 export { pageSize, type DetachedLog, type SyncEvent } from '@kith/sdk';
 export const { catchingUp, hasSynced, invalidate, onReset, reactions, scheduleSync } = kith.state;
@@ -24,8 +24,21 @@ export const startSync = (options?: Pick<StartOptions, 'loadFileRules'>): Promis
   kith.start({
     ...options,
     plugins: [encryptOnDemand(invoke, engineName), () => ({ erase: eraseOtherData })],
-    outboxRules: { ...outboxRules, onSuccess: showSent },
+    outboxRules: {
+      ...outboxRules,
+      onSuccess(item, reply) {
+        showSent(item, reply);
+        showSavedDraft(item);
+      },
+    },
   });
+
+/** showSavedDraft keeps an acknowledged draft on screen until the next sync. An earlier page may have queued it. */
+function showSavedDraft(item: OutboxItem) {
+  if (item.method !== 'Dialogs.SetDraft') return;
+  const { conversation_id = 0, text, entities, reply_seq } = (item as OutboxItem<'Dialogs.SetDraft'>).request;
+  updateDialog(conversation_id, (d) => ({ ...d, settings: { ...d.settings, draft: { text, entities, reply_seq } } }));
+}
 
 /** showSent adds an acknowledged message to the log without waiting for its event. */
 function showSent(sent: OutboxItem, reply: unknown) {
