@@ -40,7 +40,7 @@ const shopChat = `{"groupname":"Shop","name":"Shop","description":"Tea","public"
 // newBudgetApp returns an app with five users, a group and a room.
 func newBudgetApp(t *testing.T) (a *app, group, room string) {
 	t.Helper()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	a = newApp(t)
 	a.users("ann", "bob", "cat", "dan", "eve")
 	group = a.rest("POST chatgroups", shopChat).want(200, "").get("data.groupid")

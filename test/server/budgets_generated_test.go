@@ -50,7 +50,7 @@ func exhaustBudget(t *testing.T, s *testServer) (ann entity.Caller) {
 
 func TestBudget_CoversEveryCommand(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), smallBudget)
 	ann := exhaustBudget(t, s)
 	var listed []string
@@ -132,7 +132,7 @@ var serviceExemptions = map[string]string{
 
 func TestBudget_CoversEveryServiceMethod(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), smallBudget)
 	bob := s.clientFor(t, "bob")
 	bob.call("Keys.SetIdentity", `{"master_key":"m","self_signing_key":"s","user_signing_key":"u","secrets":"eA=="}`)
@@ -176,7 +176,7 @@ var botExemptions = []string{
 
 func TestBudget_CoversEveryBotMethod(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), smallBudget, "tenants.demo.policy.bot_chat_messages_per_minute=60000")
 	group := s.clientFor(t, "cat").call("Groups.Create", `{"request_id":"g","name":"Shop","join_rule":"BY_REQUEST"}`).Field("conversation_id")
 	s.OpenDirect(t)

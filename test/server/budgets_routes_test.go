@@ -50,7 +50,7 @@ var routeExemptions = map[string]string{
 // The test fails for a new HTTP route until the route refuses an account over budget, or has a named exemption.
 func TestBudget_CoversEveryRoute(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	fx := newAssistantFixture(t, fakemodel.New(), smallBudget, "assistants.ask.embedding_model=small")
 	ann := fx.clientFor(t, "ann")
 	sendUntilRefused(t, ann, fx.OpenDirect(t).String(), 6)
@@ -94,7 +94,7 @@ func isExemptRoute(method string, route httpapi.Route) bool {
 
 func TestBudget_AcceptedUploadsFinishButCannotGrow(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), smallBudget)
 	ann := s.clientFor(t, "ann")
 	content := []byte(strings.Repeat("x", 100))

@@ -33,7 +33,7 @@ func sendUntilRefused(t *testing.T, c httpClient, conversation string, most int)
 
 func TestBudget_StopsFloodAndKeepsEssentialMethods(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_write_bytes=100KiB")
 	direct := s.OpenDirect(t)
 	ann := s.clientFor(t, "ann")
@@ -67,7 +67,7 @@ func TestBudget_StopsFloodAndKeepsEssentialMethods(t *testing.T) {
 
 func TestBudget_BotsSpendTheirOwners(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_write_bytes=256KiB", "tenants.demo.policy.tenant_daily_write_bytes=1MiB")
 	eve := s.clientFor(t, "eve")
 	direct := s.OpenDirect(t)
@@ -105,7 +105,7 @@ func TestBudget_BotsSpendTheirOwners(t *testing.T) {
 
 func TestBudget_LimitsUploads(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=2MiB", "tenants.demo.policy.tenant_daily_upload_bytes=8MiB")
 	begin := func(user string, bytes, status int, reason string) {
 		t.Helper()
@@ -127,7 +127,7 @@ func TestBudget_LimitsUploads(t *testing.T) {
 
 func TestBudget_IsSharedByClusterNodes(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	a, b, c := startCluster(t, "tenants.demo.policy.account_daily_write_bytes=100KiB")
 	direct := a.OpenDirect(t)
 	sendUntilRefused(t, b.clientFor(t, "ann"), direct.String(), 20)
@@ -171,7 +171,7 @@ func TestPurge_RunsEarlyOnNearlyFullDisk(t *testing.T) {
 
 func TestBudget_RefundsRestOfCanceledUpload(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	ann := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB").clientFor(t, "ann")
 	ref := ann.beginUpload(3 << 20)
 	ann.patch(ref, 0, randomBytes(1<<20)).Want(t, 204, "")
@@ -182,7 +182,7 @@ func TestBudget_RefundsRestOfCanceledUpload(t *testing.T) {
 
 func TestBudget_RefundsRestOfCanceledEncryptedUpload(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	ann := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB").clientFor(t, "ann")
 	file := ann.beginEncrypted(3 << 20)
 	ann.patchEncrypted(file, 0, randomBytes(1<<20)).Want(t, 204, "")

@@ -148,7 +148,7 @@ func TestEncryptedFiles_SurviveCleanupAndRestore(t *testing.T) {
 
 func TestEncryptedFiles_AreLimited(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB",
 		"tenants.demo.policy.max_file_bytes=2MiB", "tenants.demo.policy.tenant_file_bytes=10")
 	ann := s.clientFor(t, "ann")

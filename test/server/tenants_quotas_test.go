@@ -24,7 +24,7 @@ func (s *testServer) dialWithToken(t *testing.T, token string) (*client.Client, 
 
 func TestQuotas_MessagesFollowPlan(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	plans := []string{"plans.free.policy.tenant_messages_per_day=5", "plans.pro.policy.tenant_messages_per_day=1000"}
 	s := startServer(t, t.TempDir(), plans...)
 	_, err := s.tryTenant("create acme --plan gold")
@@ -83,7 +83,7 @@ func TestQuotas_RequestsExemptExportAndDeletion(t *testing.T) {
 
 func TestQuotas_ConnectionsAcrossNodes(t *testing.T) {
 	t.Parallel()
-	servertest.StartAtNoon(t)
+	servertest.AvoidMidnight(t)
 	a, b, c := startCluster(t)
 	a.clientSecret(t, "create acme")
 	a.runTenant(t, "set acme policy.tenant_connections=2")

@@ -7,10 +7,14 @@ import (
 	"kith.example/actors/host"
 )
 
-// StartAtNoon sets the clock of the test's servers to the next noon in UTC, so that no daily budget resets during the test.
-func StartAtNoon(t testing.TB) {
-	noon := time.Now().Truncate(24 * time.Hour).Add(36 * time.Hour)
-	UseClock(t, Later(host.SystemClock(), time.Until(noon)%(24*time.Hour)))
+// AvoidMidnight keeps the clock of the test's servers over an hour from the next midnight in UTC, so that no daily budget
+// resets during the test. It moves the clock little, because tokens are issued at the real time.
+func AvoidMidnight(t testing.TB) {
+	var by time.Duration
+	if time.Now().UTC().Hour() == 23 {
+		by = time.Hour
+	}
+	UseClock(t, Later(host.SystemClock(), by))
 }
 
 // Later returns a clock that is ahead of another. Its uptime is ahead too, so that a server trusts the new time at once.
