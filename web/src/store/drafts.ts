@@ -85,19 +85,12 @@ export function saveDraft(conversation: number) {
   const { text = '', entities, reply_seq } = draft;
   if (text.length > maxTextLength || inlineQueryPattern.test(text)) return;
   const old = told(conversation);
-  const show = () => updateDialog(conversation, (d) => ({ ...d, settings: { ...d.settings, draft } }));
   const done = () => {
     if (here.value === draft) here.value = undefined;
   };
   if ((old.text ?? '') === text && old.reply_seq === reply_seq) return done();
-  show();
-  enqueue('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(
-    () => {
-      show();
-      done();
-    },
-    () => {},
-  );
+  updateDialog(conversation, (d) => ({ ...d, settings: { ...d.settings, draft } }));
+  enqueue('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(done, () => {});
 }
 
 // After a restore, a quoted seq may belong to another message. The server checks the drafts that it has.
