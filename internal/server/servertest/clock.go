@@ -7,8 +7,8 @@ import (
 	"kith.example/actors/host"
 )
 
-// AvoidMidnight keeps the clock of the test's servers over an hour from the next midnight in UTC, so that no daily budget
-// resets during the test. It moves the clock little, because tokens are issued at the real time.
+// AvoidMidnight keeps daily budgets from resetting during a test. Between 23:00 and 24:00 UTC, it sets the clock of the
+// test's servers one hour ahead. A large offset would expire the tokens that DeviceToken issues from the system clock.
 func AvoidMidnight(t testing.TB) {
 	var by time.Duration
 	if time.Now().UTC().Hour() == 23 {
