@@ -7,6 +7,7 @@ import (
 	"image/color"
 	"image/jpeg"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"testing"
 )
@@ -71,6 +72,27 @@ func TestReducedDecoder_AcceptsWhatTheFullOneDoes(t *testing.T) {
 		_, err := new(Cleaner).Image(t.Context(), io.Discard, bytes.NewReader(c.file), int64(len(c.file)))
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: error = %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+func TestReducedDecoder_RejectsATruncatedScan(t *testing.T) {
+	t.Parallel()
+	noise := image.NewRGBA(image.Rect(0, 0, 2600, 32))
+	_, err := rand.NewChaCha8([32]byte{}).Read(noise.Pix)
+	must(t, err)
+	photo := asJPEG(t, noise)
+	half := len(photo) / 2
+	stuffed := half + bytes.Index(photo[half:], []byte{0xff, 0})
+	for name, size := range map[string]int{
+		"in the middle":         half,
+		"near the end":          len(photo) - 1000,
+		"before a stuffed zero": stuffed + 1,
+	} {
+		file := slices.Concat(photo[:size], []byte{0xff, markEnd})
+		_, err := new(Cleaner).Image(t.Context(), io.Discard, bytes.NewReader(file), int64(len(file)))
+		if !errors.Is(err, ErrNotImage) {
+			t.Errorf("cut %s: error = %v, want %v", name, err, ErrNotImage)
 		}
 	}
 }
