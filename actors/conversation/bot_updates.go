@@ -65,12 +65,11 @@ func appendMessageUpdates(updates []*pb.BotUpdate, kind pb.BotUpdate_Kind, seq u
 }
 
 // notifyBotsOfMembers tells the bots of a group that users have joined or left. seq is the event that says
-// so, or 0 if there is none. Like other members, only a bot that moderates is told about hidden minors.
-func notifyBotsOfMembers(tx *entity.Tx, kind pb.BotUpdate_Kind, seq uint64, users ...string) {
-	if len(Of(tx).Bots) == 0 || HidesMembers(tx) {
+// so, or 0 if there is none. Like other members, only a bot that moderates is told about those who are in minors.
+func notifyBotsOfMembers(tx *entity.Tx, kind pb.BotUpdate_Kind, seq uint64, users, minors []string) {
+	if HidesMembers(tx) {
 		return
 	}
-	minors := hiddenMinors(tx, &pb.MembersJoined{UserIds: users}, int(Of(tx).Members))
 	for _, bot := range Of(tx).Bots {
 		m, _ := Members.Get(tx, pb.MemberKey{User: bot})
 		var members []uint64

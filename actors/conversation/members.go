@@ -20,7 +20,7 @@ import (
 // emitted instead of said. Without that event, a sync would find no change, and devices would wait for events that
 // only subscribers receive.
 func AddMembers(tx *entity.Tx, said proto.Message, role pb.Role, users ...string) (uint64, error) {
-	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users, false)
+	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users, nil)
 }
 
 // Admit is like AddMembers for ordinary members of a conversation that has admins. It records how they
@@ -32,19 +32,21 @@ func Admit(tx *entity.Tx, said proto.Message, how pb.Admission_How, by uint32, u
 			Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_JOINED, UserId: user, How: how})
 		}
 	}
+	members := int(Of(tx).Members) + len(users)
+	hasEvent := !Of(tx).Large && !isTooLarge(tx, members)
 	var minors []string
-	if members := int(Of(tx).Members) + len(users); !Of(tx).Large && !isTooLarge(tx, members) {
+	if hasEvent || len(Of(tx).Bots) > 0 || slices.ContainsFunc(users, entity.IsBot) {
 		minors = hiddenMinors(tx, said, members)
 	}
-	if len(minors) > 0 && len(minors) < len(users) {
+	if hasEvent && len(minors) > 0 && len(minors) < len(users) {
 		adults := slices.DeleteFunc(slices.Clone(users), func(user string) bool { return slices.Contains(minors, user) })
-		if _, err := addMembers(tx, JoinEvent(adults), pb.Role_MEMBER, how, by, adults, false); err != nil {
+		if _, err := addMembers(tx, JoinEvent(adults), pb.Role_MEMBER, how, by, adults, nil); err != nil {
 			return err
 		}
 		said = JoinEvent(minors)
 		users = minors
 	}
-	_, err := addMembers(tx, said, pb.Role_MEMBER, how, by, users, len(minors) > 0)
+	_, err := addMembers(tx, said, pb.Role_MEMBER, how, by, users, minors)
 	return err
 }
 
@@ -61,7 +63,8 @@ func isTooLarge(v entity.Viewer, members int) bool {
 	return members > largeAbove.Of(v) && !Of(v).Encrypted // Every device must receive encrypted messages.
 }
 
-func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admission_How, by uint32, users []string, concealed bool) (uint64, error) {
+// addMembers adds users. minors are those of them whom ordinary members may not list.
+func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admission_How, by uint32, users, minors []string) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins, info.PublicFrom)
 	if info.HistoryHidden {
@@ -87,14 +90,14 @@ func addMembers(tx *entity.Tx, said proto.Message, role pb.Role, how pb.Admissio
 		info.Large = true
 		Info.Put(tx, info)
 	case said != nil:
-		if concealed {
+		if len(minors) > 0 {
 			concealMinors(tx, said)
 		}
 		seq = tx.Emit(said)
 		joinEvent = seq
 		recordJoin(tx, seq, how, users)
 	}
-	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBERS_JOINED, joinEvent, users...)
+	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBERS_JOINED, joinEvent, users, minors)
 	for _, user := range users {
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{
 			ConversationId: tx.Self().ID,
@@ -292,7 +295,8 @@ func RemoveMember(tx *entity.Tx, said proto.Message, user string) {
 	} else if !removed && !HidesMembers(tx) {
 		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LEFT, UserId: user})
 	}
-	concealed := len(hiddenMinors(tx, said, int(Of(tx).Members))) > 0
+	minors := hiddenMinors(tx, said, int(Of(tx).Members))
+	concealed := len(minors) > 0
 	if concealed {
 		concealMinors(tx, said)
 	}
@@ -301,7 +305,7 @@ func RemoveMember(tx *entity.Tx, said proto.Message, user string) {
 		tx.SignalSubscribers(&pb.AccessChanged{})
 	}
 	recordExit(tx, seq, said)
-	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBER_LEFT, seq, user)
+	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBER_LEFT, seq, []string{user}, minors)
 	info := Info.Edit(tx)
 	deactivateMember(tx, info, key, seq)
 	info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
