@@ -15,6 +15,10 @@ const (
 	// mentionAllInterval is the minimum time between mentions of all members of a large group. Each one can
 	// cause 100,000 push notifications.
 	mentionAllInterval = 10 * time.Minute
+
+	// maxCheckedMentions limits the unread mentions of all members whose authors one count looks up. Each lookup is a
+	// binary search of the log.
+	maxCheckedMentions = 32
 )
 
 // MentionsAll reports whether a message mentions all members. It returns false for a forwarded message, and
@@ -38,4 +42,50 @@ func AuthorizeMentionAll(tx *entity.Tx) error {
 	info.MentionedAllAt = tx.Now().UnixMilli()
 	Info.Put(tx, info)
 	return nil
+}
+
+// CallerUnread is like Unread for the caller, whose row is me. It does not count a mention of all members by a user
+// whom the caller has blocked. A large group has too many members to ask for their blocks when the message is sent.
+func CallerUnread(v *entity.View, me *pb.Member, read Position) (unread, mentions uint32) {
+	unread, mentions = Unread(v, me, read)
+	if info := Of(v); mentions == 0 || !info.Large && info.MentionedAllAt == 0 { // The group may have been large earlier.
+		return unread, mentions
+	}
+	return unread, mentions - min(mentions, countBlockedMentions(v, me, read))
+}
+
+// countBlockedMentions returns how many of the caller's unread mentions of all members are by blocked users. If the
+// caller has blocked anyone, that includes all but the newest maxCheckedMentions.
+func countBlockedMentions(v *entity.View, me *pb.Member, read Position) (n uint32) {
+	ordinals := unreadMentionsOfAll(v, me, read)
+	if len(ordinals) == 0 {
+		return 0
+	}
+	v.MarkVolatile() // A block does not write to this conversation.
+	blocked := entity.AskOptional[*pb.BlockedUsersResponse](v, &pb.BlockedUsersRequest{}).GetUsers()
+	if len(blocked) == 0 {
+		return 0
+	}
+	unchecked := max(0, len(ordinals)-maxCheckedMentions)
+	for _, ordinal := range ordinals[unchecked:] {
+		if e := messageWithOrdinal(v, ordinal, read); e != nil && e.By != "" && slices.Contains(blocked, v.Person(e.By).Number) {
+			n++
+		}
+	}
+	return n + uint32(unchecked)
+}
+
+// messageWithOrdinal returns the message with the given ordinal, which must exist and follow after.
+func messageWithOrdinal(v *entity.View, ordinal uint64, after Position) *entity.Event {
+	head := v.Head()
+	from := after.Seq + 1
+	through := head.Message - (head.Ordinal - ordinal) // Each later message takes at least one seq.
+	for from < through {
+		if middle := from + (through-from)/2; MessageAt(v, middle).Ordinal < ordinal {
+			from = middle + 1
+		} else {
+			through = middle
+		}
+	}
+	return v.Event(through)
 }

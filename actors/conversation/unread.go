@@ -1,6 +1,9 @@
 package conversation
 
 import (
+	"maps"
+	"slices"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -144,6 +147,27 @@ func Unread(v *entity.View, m *pb.Member, read Position) (unread, mentions uint3
 	addRecentOwn(v, m, after, gone)
 	count := head - after - gone.count(after, head, nil)
 	return uint32(min(count, MaxUnread)), uint32(min(mentioned.count(after, head, gone), MaxUnread))
+}
+
+// unreadMentionsOfAll returns the ascending ordinals of the unread messages that mention m only as one of all members.
+func unreadMentionsOfAll(v *entity.View, m *pb.Member, read Position) (ordinals []uint64) {
+	after := max(read.Ordinal, m.HiddenOrdinal)
+	head := v.Head().Ordinal
+	all, excluded := marks{}, marks{}
+	readMarks(v, 0, after, head, excluded, all)
+	if len(all) == 0 {
+		return nil
+	}
+	readMarks(v, m.Number, after, head, excluded, excluded)
+	addRecentOwn(v, m, after, excluded)
+	for _, block := range slices.Sorted(maps.Keys(all)) {
+		for ordinal := max(block*markBlock, after+1); ordinal < (block+1)*markBlock; ordinal++ {
+			if all.has(ordinal) && !excluded.has(ordinal) {
+				ordinals = append(ordinals, ordinal)
+			}
+		}
+	}
+	return ordinals
 }
 
 // SetMentioned records whether the message with the given ordinal mentions a member. Member 0 stands for

@@ -108,7 +108,7 @@ type messageModel struct {
 	mentionable   []string    // users who have not blocked the author
 	replyTo       uint64      // seq of the message being replied to
 	replyToAuthor string      // author of replyTo, if the reply counts as a mention
-	inLargeGroup  bool        // so that @all ignores blocks
+	inLargeGroup  bool        // so that @all follows the reader's current blocks
 	mayMentionAll bool        // the message is in a group, and is not a forwarded copy
 	deletedByAll  bool        // every member has deleted the message for themselves
 }

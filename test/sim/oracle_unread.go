@@ -16,8 +16,9 @@ import (
 // The oracle recomputes unread counts from scratch and compares them with every reply. A message is unread
 // if another user sent it after the user joined, and after the last message that the user read.
 
-// unread counts the unread messages of a current member, and those that mention them.
-func (t *conversationModel) unread(user string) (unread, mentions uint32) {
+// unread counts the unread messages of a current member, and those that mention them. blocked has the users whom the
+// member blocks now. optional counts their @all mentions that need not be dropped, because the group is or was small.
+func (t *conversationModel) unread(user string, blocked map[string]bool) (unread, mentions, optional uint32) {
 	for seq, s := range t.messages {
 		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || s.sender == user || s.imported ||
 			s.content.GetEncrypted().GetQuiet() || s.content.GetCustom().GetQuiet() || wasAnsweredOrDeclined(s.content) ||
@@ -25,17 +26,24 @@ func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 			continue
 		}
 		unread++
-		if s.mentions(user) {
+		switch all := s.mentionsAsOneOfAll(user); {
+		case s.mentionsPersonally(user), all && !blocked[s.by]:
 			mentions++
+		case all && !(s.inLargeGroup && t.large):
+			optional++
 		}
 	}
-	return unread, mentions
+	return unread, mentions, optional
 }
 
-func (s *messageModel) mentions(user string) bool {
+func (s *messageModel) mentionsAsOneOfAll(user string) bool {
+	return s.mayMentionAll && (s.inLargeGroup || slices.Contains(s.mentionable, user)) &&
+		slices.ContainsFunc(s.content.GetText().GetEntities(), func(part *pb.TextEntity) bool { return part.Type == "mention_all" })
+}
+
+func (s *messageModel) mentionsPersonally(user string) bool {
 	for _, part := range s.content.GetText().GetEntities() {
-		if part.Type == "mention_all" && s.mayMentionAll && (s.inLargeGroup || slices.Contains(s.mentionable, user)) ||
-			part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
+		if part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
 			return true
 		}
 	}
@@ -149,16 +157,16 @@ func (t *conversationModel) newest(user string) (last uint64) {
 // checkDialogState validates a dialog state that was returned to a user. It returns a failure message or
 // "".
 func (o *oracle) checkDialogState(t *conversationModel, user string, s *pb.DialogState) string {
-	var unread, mentions uint32
+	var unread, mentions, optional uint32
 	if t.isMember(user) {
-		unread, mentions = t.unread(user)
+		unread, mentions, optional = t.unread(user, o.blocked[entity.User(t.ref.Tenant, user)])
 	}
 	switch {
 	case len(t.members[user]) == 0:
 		return "it has the state of a conversation that the user has never joined"
 	case (t.channel || t.posts.tribe) && s.Mentions > s.Unread:
 		return fmt.Sprintf("it has more mentions (%d) than unread messages (%d)", s.Mentions, s.Unread)
-	case s.Unread != unread || !t.channel && !t.posts.tribe && s.Mentions != mentions:
+	case s.Unread != unread || !t.channel && !t.posts.tribe && (s.Mentions < mentions || s.Mentions > mentions+optional):
 		return fmt.Sprintf("it has %d unread messages and %d mentions, want %d and %d", s.Unread, s.Mentions, unread, mentions)
 	case s.Last.GetSeq() != t.newest(user):
 		return fmt.Sprintf("the last message is %d, want %d", s.Last.GetSeq(), t.newest(user))

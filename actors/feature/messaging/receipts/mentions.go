@@ -124,7 +124,7 @@ func setMentions(tx *entity.Tx, seq uint64, named []*pb.Member, all bool) error 
 }
 
 // membersWithoutBlockers returns the other members who have not blocked the caller, and whether any has. A large group has
-// too many members to ask.
+// too many members to ask, so conversation.CallerUnread checks the reader's blocks instead.
 func membersWithoutBlockers(tx *entity.Tx) (rest []*pb.Member, isBlocked bool) {
 	if conversation.Of(tx).GetLarge() {
 		return nil, false

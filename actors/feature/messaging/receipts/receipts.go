@@ -64,7 +64,7 @@ func markRead(tx *entity.Tx, req *pb.MarkReadRequest) (*pb.MarkReadResponse, err
 		conversation.AdvanceMarker(tx, me, at)
 		tx.SignalTo(markerAudience(tx, me), &pb.ReadMoved{UserId: me.UserId, Seq: at.Seq})
 	}
-	unread, mentions := conversation.Unread(&tx.View, me, at)
+	unread, mentions := conversation.CallerUnread(&tx.View, me, at)
 	return &pb.MarkReadResponse{Seq: at.Seq, Unread: unread, Mentions: mentions}, nil
 }
 

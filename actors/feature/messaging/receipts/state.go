@@ -18,7 +18,7 @@ func summary(v *entity.View, req *pb.DialogSummaryRequest) (*pb.DialogSummaryRes
 	resp := &pb.DialogSummaryResponse{At: lastAt(v, m), Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
 	resp.Deleted = isDeleted(v, m)
 	if present := m.Role != pb.Role_ROLE_UNSPECIFIED; present && req.Count {
-		resp.Unread, resp.Mentions = conversation.Unread(v, m, conversation.ReadPosition(v, m))
+		resp.Unread, resp.Mentions = conversation.CallerUnread(v, m, conversation.ReadPosition(v, m))
 	}
 	return resp, nil
 }
@@ -101,7 +101,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	}
 	if m.Role != pb.Role_ROLE_UNSPECIFIED {
 		read := conversation.ReadPosition(v, m)
-		now.Unread, now.Mentions = conversation.Unread(v, m, read)
+		now.Unread, now.Mentions = conversation.CallerUnread(v, m, read)
 		now.Read = read.Seq
 		now.Delivered = delivered(v, m, read)
 		showPeer(v, m, now)
