@@ -56,6 +56,8 @@ type Provider interface {
 	MarkPayment(ctx context.Context, paymentID, owner string, spent int64) error
 	// MarkSubscription stores the Owner of a subscription.
 	MarkSubscription(ctx context.Context, id, owner string) error
+	// MarkUnclaimed stores the UnclaimedSince time of a sale. The zero time removes it.
+	MarkUnclaimed(ctx context.Context, sale Sale, since time.Time) error
 
 	// CreateCustomer returns the ID of a new customer, which has no personal data yet.
 	CreateCustomer(ctx context.Context, idempotencyKey string) (string, error)
@@ -148,9 +150,14 @@ type Checkout struct {
 	Spent     int64 // from MarkPayment
 	Refunded  int64 // set only by Checkouts
 
+	UnclaimedSince time.Time // from MarkUnclaimed, for a single payment
+
 	// The provider's IDs. Each is empty until the object exists.
 	Payment, Subscription, Customer string
 }
+
+// Sale returns the single payment of a completed checkout.
+func (c *Checkout) Sale() Sale { return Sale{Payment: c.Payment, UnclaimedSince: c.UnclaimedSince} }
 
 // A Subscription is a recurring payment.
 type Subscription struct {
@@ -162,6 +169,19 @@ type Subscription struct {
 	Active    bool // the current period is paid for
 	Ended     bool // final; if neither Active nor Ended, the provider is retrying a failed payment
 	Renews    bool
+
+	UnclaimedSince time.Time // from MarkUnclaimed
+}
+
+// Sale returns the subscription as a Sale.
+func (s *Subscription) Sale() Sale { return Sale{Subscription: s.ID, UnclaimedSince: s.UnclaimedSince} }
+
+// A Sale is a single payment or a subscription. Exactly one ID is set.
+type Sale struct {
+	Payment, Subscription string
+	// UnclaimedSince is when a server with the sale's Owner found that its store lacks the sale, in whole seconds. It
+	// is zero if none has, or if a server that has the sale has claimed it since.
+	UnclaimedSince time.Time
 }
 
 // A Period is a paid period of a subscription.

@@ -243,6 +243,7 @@ func subscriptionOf(s *stripe.Subscription) *Subscription {
 		Active: s.Status == stripe.SubscriptionStatusActive || s.Status == stripe.SubscriptionStatusTrialing,
 		Ended:  s.Status == stripe.SubscriptionStatusCanceled || s.Status == stripe.SubscriptionStatusIncompleteExpired,
 	}
+	out.UnclaimedSince = unclaimedSince(s.Metadata)
 	out.Renews = !out.Ended && !s.CancelAtPeriodEnd && s.CancelAt == 0
 	if s.Customer != nil {
 		out.Customer = s.Customer.ID

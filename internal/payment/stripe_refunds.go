@@ -20,6 +20,8 @@ const (
 	storeKey = "kith_store"
 	// spentKey is the metadata key of Checkout.Spent.
 	spentKey = "kith_spent"
+	// unclaimedKey is the metadata key of Sale.UnclaimedSince, in Unix seconds.
+	unclaimedKey = "kith_unclaimed_since"
 )
 
 // Checkouts implements Provider.
@@ -61,6 +63,29 @@ func (p stripeProvider) MarkPayment(ctx context.Context, id, owner string, spent
 func (p stripeProvider) MarkSubscription(ctx context.Context, id, owner string) error {
 	_, err := p.client.V1Subscriptions.Update(ctx, id, &stripe.SubscriptionUpdateParams{Metadata: map[string]string{ownerKey: owner}})
 	return wrapError("mark subscription", err)
+}
+
+// MarkUnclaimed implements Provider.
+func (p stripeProvider) MarkUnclaimed(ctx context.Context, sale Sale, since time.Time) (err error) {
+	metadata := map[string]string{unclaimedKey: ""} // An empty value removes the key.
+	if !since.IsZero() {
+		metadata[unclaimedKey] = strconv.FormatInt(since.Unix(), 10)
+	}
+	if sale.Subscription != "" {
+		_, err = p.client.V1Subscriptions.Update(ctx, sale.Subscription, &stripe.SubscriptionUpdateParams{Metadata: metadata})
+	} else {
+		_, err = p.client.V1PaymentIntents.Update(ctx, sale.Payment, &stripe.PaymentIntentUpdateParams{Metadata: metadata})
+	}
+	return wrapError("mark unclaimed sale", err)
+}
+
+// unclaimedSince returns what MarkUnclaimed has stored in metadata, or the zero time.
+func unclaimedSince(metadata map[string]string) time.Time {
+	seconds, err := strconv.ParseInt(metadata[unclaimedKey], 10, 64)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.Unix(seconds, 0)
 }
 
 // CancelSubscription implements Provider.
@@ -143,12 +168,13 @@ func (sum *Refunded) add(r *stripe.Refund) {
 	}
 }
 
-// addPaymentMarks copies what MarkPayment has stored, and the refunded amount if the charge was fetched.
+// addPaymentMarks copies what MarkPayment and MarkUnclaimed have stored, and the refunded amount if the charge was fetched.
 func (c *Checkout) addPaymentMarks(intent *stripe.PaymentIntent) {
 	if c.Owner == "" {
 		c.Owner = intent.Metadata[ownerKey]
 	}
 	c.Spent, _ = strconv.ParseInt(intent.Metadata[spentKey], 10, 64) // Zero if it was never marked.
+	c.UnclaimedSince = unclaimedSince(intent.Metadata)
 	if intent.LatestCharge != nil {
 		_, c.Refunded = fromStripeAmount(intent.Currency, intent.LatestCharge.AmountRefunded)
 	}

@@ -131,6 +131,9 @@ func testRefunds(t *testing.T, p payment.Provider) {
 		must(t, fakepayment.Pay(page.URL))
 		paid, err := p.Capture(t.Context(), page.ID)
 		must(t, err)
+		for _, since := range []time.Time{time.Now(), {}} {
+			must(t, p.MarkUnclaimed(t.Context(), payment.Sale{Payment: paid.Payment, Subscription: paid.Subscription}, since))
+		}
 		id, amount := paid.Payment, int64(500)
 		if interval == "" {
 			must(t, p.MarkPayment(t.Context(), id, req.Owner, 1500))

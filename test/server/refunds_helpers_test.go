@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http/httptest"
 	"strconv"
@@ -62,14 +63,18 @@ func (se *seller) start(dir string, settings ...string) {
 	demo := cfg.Tenants["demo"]
 	demo.Premium.StripeSecret = se.stripeKey
 	cfg.Tenants["demo"] = demo
-	log := logHook{"payment provider has no such object", func() { se.missing.Store(true) }}
+	var isWaiting atomic.Bool // A reconciliation that waits for a claim is not recorded as complete.
+	log := io.MultiWriter(
+		logHook{"payment provider has no such object", func() { se.missing.Store(true) }},
+		logHook{"unless another server claims them", func() { isWaiting.Store(true) }},
+	)
 	s, err := servertest.StartWithLog(se.t, cfg, slog.New(slog.NewTextHandler(log, nil)))
 	must(se.t, err)
 	se.s = &testServer{s}
 	if len(settings) > 0 && !se.s.Config.Rehearsal {
 		servertest.Eventually(se.t, "the reconciliation", func() bool {
 			accounts := se.accounts()
-			return len(accounts) > 0 && accounts[0].ReconciledAt >= started
+			return isWaiting.Load() || len(accounts) > 0 && accounts[0].ReconciledAt >= started
 		})
 	}
 }

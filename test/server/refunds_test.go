@@ -202,6 +202,9 @@ func TestRefunds_RestoreForgetsSales(t *testing.T) {
 	}
 
 	se.start(original.restoreWithKeys(t, backup), settings...)
+	se.restartAfter(2*oneDay, settings...)
+	se.awaitMoney(fakepayment.Totals{Charged: 7000, Holds: 1, Subscriptions: 2})
+	se.restartAfter(2*oneDay, settings...)
 	se.awaitMoney(fakepayment.Totals{Charged: 7000, Refunded: 3800, Subscriptions: 1})
 	se.user("bob").call("Premium.Get", `{}`).Want(t, 200, "RENEWING")
 }
@@ -351,6 +354,27 @@ func TestRefunds_RestoredCopyLeavesLaterSalesAlone(t *testing.T) {
 	se.awaitMoney(fakepayment.Totals{Charged: 7000, Holds: 1, Subscriptions: 2})
 }
 
+func TestRefunds_RestoredCopyLeavesClaimedSalesAlone(t *testing.T) {
+	t.Parallel()
+	settings := []string{sellsAds, premiumOn, premiumPrice}
+	se := startSeller(t, settings...)
+	se.user("ann").call("Dialogs.Sync", `{}`)
+	backup, _ := se.s.backUp(t, "before")
+	se.subscribe("ann")
+	se.runAd()
+	se.submitAd()
+	original := se.s
+	original.Close(t)
+	copyDir := original.restoreWithKeys(t, backup)
+
+	for _, dir := range []string{copyDir, original.Dir, copyDir, original.Dir, copyDir} {
+		se.ahead.Add(int64(2 * oneDay))
+		se.start(dir, settings...)
+		se.awaitMoney(fakepayment.Totals{Charged: 4000, Holds: 1, Subscriptions: 1})
+		se.s.Close(t)
+	}
+}
+
 // buyDelivered makes a purchase that the bot confirms, and waits until the provider has its mark.
 func (sh *shop) buyDelivered() {
 	sh.t.Helper()
@@ -387,9 +411,42 @@ func TestRefunds_RestoreForgetsBotOrders(t *testing.T) {
 	sh.approve(undelivered)
 	sh.awaitOrder(undelivered, `"PAID"`)
 	sh.s.Close(t)
-	sh.use(startServerLater(t, sh.s.restoreWithKeys(t, backup), time.Minute, sh.setting))
-	sh.awaitReconciled(time.Now())
+	dir := sh.s.restoreWithKeys(t, backup)
+	sh.sweepUntilMarked(dir, time.Minute)
+	sh.use(startServerLater(t, dir, 4*oneDay, sh.setting))
 	sh.awaitTotals(fakepayment.Totals{Charges: 3, Charged: 6000, Refunded: 2000, Customers: 1})
+}
+
+func TestRefunds_RestoredCopyLeavesAClaimedOrderAlone(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	sh.buyDelivered()
+	backup, _ := sh.s.backUp(t, "before")
+	order := sh.authorize()
+	sh.approve(order)
+	sh.awaitOrder(order, `"PAID"`)
+	original := sh.s
+	original.Close(t)
+	copyDir := original.restoreWithKeys(t, backup)
+	sh.sweepUntilMarked(copyDir, time.Minute)
+	sh.sweepUntilMarked(original.Dir, time.Hour)
+	sh.sweepUntilMarked(copyDir, 4*oneDay)
+	sh.awaitTotals(fakepayment.Totals{Charges: 2, Charged: 4000, Customers: 1})
+}
+
+// sweepUntilMarked runs a server until it has marked a payment as unclaimed, or has removed that mark.
+func (sh *shop) sweepUntilMarked(dir string, ahead time.Duration) {
+	sh.t.Helper()
+	var marked atomic.Bool
+	sh.provider.Intercept(func(r *http.Request) fakepayment.Fault {
+		if r.Form.Has("metadata[kith_unclaimed_since]") {
+			marked.Store(true)
+		}
+		return fakepayment.NoFault
+	})
+	sh.use(startServerLater(sh.t, dir, ahead, sh.setting))
+	servertest.Eventually(sh.t, "the payment is marked", marked.Load)
+	sh.s.Close(sh.t)
 }
 
 func TestRefunds_OrderDeliveredAfterTheBackupIsKept(t *testing.T) {

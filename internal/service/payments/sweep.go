@@ -41,17 +41,23 @@ func (s *Service) Sweep(ctx context.Context, sweep *reconciler.Sweep) (err error
 func (s *Service) sweepCheckout(ctx context.Context, sweep *reconciler.Sweep, provider payment.Provider, c *payment.Checkout) error {
 	wallet := payments.WalletOf(c.Reference)
 	isSettled := c.Status == payment.Canceled || c.Spent+c.Refunded >= c.Amount
-	if wallet == 0 || c.Owner != s.Reconciler.Owner(sweep.Number) || isSettled || sweep.IsFromOtherCopy(c) {
+	if wallet == 0 || c.Owner != s.Reconciler.Owner(sweep.Number) || isSettled {
 		return nil
 	}
 	if sweep.Tenant != nil {
 		has, err := call[*pb.HasOrderResponse](ctx, s, entity.Caller{Tenant: sweep.Number}, &pb.HasOrderRequest{Wallet: wallet, OrderId: c.Reference})
-		if err != nil || has.Yes {
+		if err != nil {
 			return err
+		}
+		if has.Yes {
+			return reconciler.Claim(ctx, provider, c.Sale())
 		}
 	}
 	c, err := provider.Checkout(ctx, c.ID) // The list may predate the delivery.
 	if err != nil {
+		return err
+	}
+	if may, err := sweep.MayRefund(ctx, provider, c.Sale(), c); !may {
 		return err
 	}
 	_, err = s.Reconciler.Return(ctx, &pb.Refund{

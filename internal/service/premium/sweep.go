@@ -64,7 +64,11 @@ func (op *operation) sweepSubscription(sweep *reconciler.Sweep, s *payment.Subsc
 		return op.keepSubscription(payer, s, stored.Suspended)
 	}
 	if !known {
-		if checkout, err := op.provider.CheckoutOf(op.ctx, s.ID); err != nil || sweep.IsFromOtherCopy(checkout) {
+		checkout, err := op.provider.CheckoutOf(op.ctx, s.ID)
+		if err != nil {
+			return err
+		}
+		if may, err := sweep.MayRefund(op.ctx, op.provider, s.Sale(), checkout); !may {
 			return err
 		}
 	}
@@ -107,6 +111,9 @@ func (op *operation) findSubscriber(payer uint64, id string) (stored *pb.LoadPre
 }
 
 func (op *operation) keepSubscription(payer uint64, s *payment.Subscription, suspended bool) error {
+	if err := reconciler.Claim(op.ctx, op.provider, s.Sale()); err != nil {
+		return err
+	}
 	if s.Owner == "" {
 		if err := op.provider.MarkSubscription(op.ctx, s.ID, op.owner()); err != nil {
 			return err
@@ -135,12 +142,15 @@ func (op *operation) sweepAd(sweep *reconciler.Sweep, c *payment.Checkout) error
 		return nil
 	case order != nil:
 		sweep.Live = true
-		return op.sweepOrder(payer, order, c)
-	case c.Owner == "" || isSettled || sweep.IsFromOtherCopy(c):
+		return cmp.Or(reconciler.Claim(op.ctx, op.provider, c.Sale()), op.sweepOrder(payer, order, c))
+	case c.Owner == "" || isSettled:
 		return nil
 	}
 	// The list may predate the order's deletion.
 	if c, err = op.provider.Checkout(op.ctx, c.ID); err != nil {
+		return err
+	}
+	if may, err := sweep.MayRefund(op.ctx, op.provider, c.Sale(), c); !may {
 		return err
 	}
 	refund := op.newRefund(pb.Refund_AD, c.ID, payer)

@@ -47,12 +47,9 @@ type Sweep struct {
 
 	store      string // this server's payment.CheckoutRequest.Store
 	restoredAt time.Time
-}
-
-// IsFromOtherCopy reports whether c, which may be nil, was created by another copy of the store since this one was
-// created or restored. That copy is running, and has the sale that this store lacks.
-func (s *Sweep) IsFromOtherCopy(c *payment.Checkout) bool {
-	return c != nil && c.Store != "" && c.Store != s.store && c.Created.After(s.restoredAt)
+	started    time.Time
+	isDeleted  bool // the tenant has been deleted
+	unclaimed  int  // the number of sales whose refunds wait for claimWindow
 }
 
 // A seller is a tenant, or one of its bots.
@@ -178,6 +175,8 @@ func (r *Reconciler) reconcile(ctx context.Context, row *pb.BillingAccount, stat
 		SellsAds:   row.SellsAds,
 		Previous:   time.UnixMilli(row.ReconciledAt),
 		UnusedFrom: time.UnixMilli(min(row.ReconciledAt, row.ServedAt)),
+		started:    started,
+		isDeleted:  state.deleted,
 	}
 	switch {
 	case state.served, state.deleted:
@@ -199,6 +198,11 @@ func (r *Reconciler) reconcile(ctx context.Context, row *pb.BillingAccount, stat
 	}
 	if s.Account.Key != "" {
 		err = r.Sweep(ctx, s)
+	}
+	if err == nil && s.unclaimed > 0 { // The sweep stays due, and its windows and UnusedFrom stay where they are.
+		r.Log.Warn("this store lacks some sales, and will refund them after 3 days unless another server claims them",
+			"tenant", s.Number, "bot", s.Bot, "sales", s.unclaimed)
+		return nil
 	}
 	isRetired := err == nil && !s.Live && unused >= retireAfter || errors.Is(err, payment.ErrRejected) && unused >= abandonAfter
 	switch {
