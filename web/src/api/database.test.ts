@@ -34,15 +34,17 @@ const part = { as: 'new-1', name: 'a.jpg', mime: 'image/jpeg', bytes: 5, mode: '
 const queued = [
   { ...send('photo', 1, { image: { media: { ref: 'new-1' } } }), parts: [part], batch: 'one' },
   send('caption', 2, { text: { text: 'that was the photo' } }),
+  { ...send('unanswered', 3, { text: { text: 'did you get it?' } }), held: false, sentAt: 3, afterSeq: 4 },
+  { ...send('refused', 4, { text: { text: 'no' } }), error: { code: 'denied', message: 'only admins can write' } },
+  { id: 'draft', at: 5, method: 'Dialogs.SetDraft', held: true, request: { conversation_id: 6, text: 'offline' } },
 ];
 const rows = {
   token: 'cursor',
   dialogs: [{ conversation_id: 7, pendingRead: 4, settings: { draft: { text: 'in the chat' } }, state: { head: 4 } }],
   people: [{ user_id: 'bob', first_name: 'Bob' }],
   'log:7': { rows: [hello], before: true, after: false },
-  'outbox:photo': queued[0],
+  ...Object.fromEntries(queued.map((item) => [`outbox:${item.id}`, item])),
   'blobs:photo': [new Blob(['bytes'])],
-  'outbox:caption': queued[1],
   'thread-draft:8': { thread: 8, chat: 7, seq: 4, text: 'in the thread' },
   'mine:blocked': ['eve'],
 };
@@ -62,7 +64,7 @@ test('the session, the cache, drafts, queued messages and their files survive', 
   expect([engineName(), isEncrypted(9)]).toEqual(['kith/demo/ann/encryption/laptop', true]);
   expect(kith.outbox.items.value).toEqual(queued);
   expect(await (await kith.queuedFiles('photo'))![0]!.text()).toBe('bytes');
-  expect([draftIn(7).text, draftIn(8).text]).toEqual(['in the chat', 'in the thread']);
+  expect([6, 7, 8].map((chat) => draftIn(chat).text)).toEqual(['offline', 'in the chat', 'in the thread']);
   expect([kith.state.hasSynced(), kith.state.dialogs.value.get(7)?.pendingRead]).toEqual([true, 4]);
   expect(kith.state.log(7).value.rows).toEqual([hello]);
   expect(kith.state.people.person('bob').first_name).toBe('Bob');
