@@ -115,13 +115,18 @@ export const folderOf = (d: Dialog): Folder =>
             ? 'archive'
             : 'chats';
 
-/** dialogsIn returns a folder's dialogs, pinned first and then by latest message. It omits deleted chats. */
-export const dialogsIn = (dialogs: Iterable<Dialog>, where: Folder): Dialog[] =>
-  [...dialogs].filter((d) => folderOf(d) === where && !d.state?.deleted).sort(compareDialogs);
+/** SendTimes holds when the user last wrote to each chat, for messages that are not in its dialog yet. */
+type SendTimes = ReadonlyMap<number | undefined, number>;
 
-export function compareDialogs(a: Dialog, b: Dialog): number {
+/** dialogsIn returns a folder's dialogs, pinned first and then by latest message. It omits deleted chats. */
+export const dialogsIn = (dialogs: Iterable<Dialog>, where: Folder, sendTimes?: SendTimes): Dialog[] =>
+  [...dialogs]
+    .filter((d) => folderOf(d) === where && !d.state?.deleted)
+    .sort((a, b) => compareDialogs(a, b, sendTimes));
+
+export function compareDialogs(a: Dialog, b: Dialog, sendTimes?: SendTimes): number {
   const place = (d: Dialog) => d.settings?.pinned || Infinity;
-  const at = (d: Dialog) => d.state?.last?.at ?? d.joined_at ?? 0;
+  const at = (d: Dialog) => Math.max(d.state?.last?.at ?? d.joined_at ?? 0, sendTimes?.get(d.conversation_id) ?? 0);
   return place(a) === place(b) ? at(b) - at(a) : place(a) - place(b);
 }
 
@@ -154,7 +159,8 @@ export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | '
     : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN;
 
 /** A ContentPermission is one that every member has, unless an admin withholds it. `react` includes voting. */
-export type ContentPermission = 'send_images' | 'send_videos' | 'send_voice' | 'send_files' | 'send_polls' | 'react';
+export type ContentPermission =
+  'send_images' | 'send_videos' | 'send_voice' | 'send_files' | 'send_polls' | 'send_links' | 'react';
 
 export type Permission = 'send' | 'invite' | 'change_info' | 'pin' | ContentPermission;
 

@@ -41,3 +41,15 @@ test('a failed message can be resent only if that can work', () => {
   expect(canResend(failed('invalid', text), group())).toBe(true); // It may have been scheduled for a past time.
   expect(canResend(failed('not_found', text))).toBe(false);
 });
+
+test('a message that was refused for its link can be resent only once links are allowed', () => {
+  const item = failed('denied', { text: { text: 'see example.com' } });
+  item.error!.params = { right: 'SEND_LINKS' };
+  expect(canResend(item, group(['SEND']))).toBe(false);
+  expect(canResend(item, group(['SEND', 'SEND_LINKS']))).toBe(true);
+  expect(canResend(item)).toBe(false); // A comment has no dialog.
+});
+
+test('a message whose file is lost cannot be resent', () => {
+  expect(canResend(failed('storage', photo), group())).toBe(false);
+});

@@ -1,6 +1,6 @@
 // The user's permissions in a conversation.
 
-import type { OutboxItem } from '@kith/sdk';
+import type { KithError, OutboxItem } from '@kith/sdk';
 import { hasPermission, type Permission } from '@kith/sdk/dialog';
 import type { Content } from '@kith/sdk/types';
 import { rank, type Dialog } from './dialog.ts';
@@ -28,8 +28,14 @@ export function maySend(d: Dialog, content: Content = {}): boolean {
   return needed.every(([act, isNeeded]) => !isNeeded || may(d, act));
 }
 
+/** isFileLost reports whether an upload has failed because its file is gone. The user must select it again. */
+export const isFileLost = ({ code, reason }: Pick<KithError, 'code' | 'reason'>) =>
+  code === 'storage' || (code === 'not_found' && !reason);
+
 /** canResend reports whether a failed message could succeed on another attempt. `d` is its chat, if known. */
 export function canResend({ error, parts, request }: OutboxItem<'Messages.Send'>, d?: Dialog): boolean {
-  if (!error || (parts && error.code === 'invalid')) return false;
+  if (!error || (parts && (error.code === 'invalid' || isFileLost(error)))) return false;
+  const missingRight = error.params?.right?.toLowerCase() as Permission | undefined; // Only the server finds every link.
+  if (missingRight && !(d && may(d, missingRight))) return false;
   return d ? maySend(d, request.content) : error.code !== 'not_found';
 }

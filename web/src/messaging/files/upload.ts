@@ -6,13 +6,14 @@ import { throwTranslated } from '../../api/http.ts';
 import { randomId } from '../../api/session.ts';
 import { call, KithError } from '../../api/socket.ts';
 import type { OutboxItem } from '../../store/outbox.ts';
+import { isFileLost } from '../../store/permissions.ts';
 import { cacheFile } from './cache.ts';
 import { convertImage, hasServerFormat } from './convert.ts';
 import { strings } from './strings.ts';
 
-function errorMessage({ code, reason, params }: KithError): string | undefined {
-  if (reason === 'upload_rejected') return strings.refusedUpload(Number(params!.status));
-  return code === 'storage' || (code === 'not_found' && !reason) ? strings.lost : undefined;
+function errorMessage(error: KithError): string | undefined {
+  if (error.reason === 'upload_rejected') return strings.refusedUpload(Number(error.params!.status));
+  return isFileLost(error) ? strings.lost : undefined;
 }
 
 export const fileRules: FileRules = {

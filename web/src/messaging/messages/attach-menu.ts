@@ -3,19 +3,21 @@
 import { h } from 'preact';
 import type { Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
-import { openMenu } from '../../ui/menu.tsx';
+import { openMenu, type MenuPosition } from '../../ui/menu.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
 import { may } from '../../store/permissions.ts';
 import { t } from '../../i18n/index.ts';
 import { nativeApp } from '../../api/platform.ts';
 import { attachItems } from '../../slots/chat.ts';
-import { mediaTypes, pickFiles, takePhoto } from '../files/pick.ts';
+import { pickFiles, takePhoto } from '../files/pick.ts';
 
-export function attachMenu(event: Event, dialog: Dialog) {
-  openMenu(event, t.add, [
-    mediaTypes(dialog) !== '' && { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
-    may(dialog, 'send_images') &&
-      nativeApp?.takePhoto && { icon: 'camera', name: t.camera, act: () => void takePhoto(dialog) },
+export function attachMenu(at: MenuPosition, dialog: Dialog) {
+  const photos = may(dialog, 'send_images');
+  const videos = may(dialog, 'send_videos');
+  const media = photos && videos ? t.photoOrVideo : photos ? t.photo : t.video;
+  openMenu(at, t.add, [
+    (photos || videos) && { icon: 'photo', name: media, act: () => pickFiles(dialog, false) },
+    photos && nativeApp?.takePhoto && { icon: 'camera', name: t.camera, act: () => void takePhoto(dialog) },
     may(dialog, 'send_files') && { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
     !isEncrypted(dialog.conversation_id) &&
       may(dialog, 'send_polls') && {

@@ -47,7 +47,7 @@ import { openPerson } from '../../slots/people.ts';
 import { DeletedBubble } from './deleted-bubble.tsx';
 import { opens } from './menu-handlers.ts';
 import { ThreadLink } from './thread-link.tsx';
-import { canResend } from '../../store/permissions.ts';
+import { canResend, isFileLost } from '../../store/permissions.ts';
 
 interface BubbleProps {
   dialog: Dialog;
@@ -272,7 +272,8 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
   const choose = (e: Event) =>
     openMenu(e, t.messageMenu, [
       isResendable && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
-      Boolean(error) &&
+      error &&
+        !isFileLost(error) &&
         (frame?.kind === 'media' || Boolean(content?.file && uploading(sending) && parts![0]!.mode !== 'original')) && {
           icon: 'file',
           name: t.sendOriginal,

@@ -9,7 +9,7 @@ import { isAssistant, isSaved, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { perConversation } from '../../store/per-conversation.ts';
 import { applyEvent, find, isMessage, lastSeq, type Message } from '@kith/sdk/log';
-import { enqueue } from '../../store/outbox.ts';
+import { checkOutboxRoom, enqueue } from '../../store/outbox.ts';
 import { dialog, log, me } from '../../store/state.ts';
 import { throttled } from '../../api/throttle.ts';
 import { onEvent } from '../../store/sync.ts';
@@ -23,7 +23,6 @@ import { composerField, focusComposer } from '../../ui/keyboard.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { menuPosition } from '../../ui/menu.tsx';
 import { t } from '../../i18n/index.ts';
-import { attachMenu } from './attach-menu.ts';
 import { setDraft, draftIn, saveDraft, inlineQueryPattern, maxTextLength } from '../../store/drafts.ts';
 import { PreviewText } from '../../components/text/bidi.tsx';
 import {
@@ -194,6 +193,10 @@ export function Composer({ dialog: d, asks, root }: Props) {
     const at = menuPosition(event);
     await (await import('./emoji-panel.tsx')).openEmojiPanel(at, field.current!, { conversation, insert, emojiOnly });
   };
+  const openAttachMenu = async (event: Event) => {
+    const at = menuPosition(event);
+    (await import('./attach-menu.ts')).attachMenu(at, d);
+  };
   const mentions = useMentions(d, written, put);
   const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation));
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
@@ -209,7 +212,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
   const wait = !edits && countdown;
   const locked = !edits && d.state?.request_pending && !d.state.request_messages_left;
   const submit = (options: SendOptions = {}) => {
-    if (!ready || locked || (wait && !options.at)) return;
+    if (!ready || locked || (wait && !options.at) || !checkOutboxRoom()) return;
     if (awaitsMarkdown(text)) {
       // The text stays in the field meanwhile, so it cannot be lost, sent twice or overtaken.
       void loadMarkdown().then(() => begunIn(conversation).text === text && submit(options));
@@ -266,7 +269,13 @@ export function Composer({ dialog: d, asks, root }: Props) {
       )}
       {mentions.list || tools.view}
       {!asks && (
-        <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => attachMenu(e, d)}>
+        <button
+          type="button"
+          class="icon"
+          aria-label={t.add}
+          aria-haspopup="menu"
+          onClick={(e) => void openAttachMenu(e)}
+        >
           <Icon name="attach" />
         </button>
       )}
