@@ -1,6 +1,7 @@
 // Settings rows, each with a label and a control.
 
 import type { ComponentChildren } from 'preact';
+import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
 
 export const Rows = ({ children }: { children: ComponentChildren }) => <ul class="card rows">{children}</ul>;
@@ -23,25 +24,35 @@ export const RowLabel = ({ name, hint, lang }: LabelProps) => (
   </span>
 );
 
-interface SwitchProps extends LabelProps {
+interface ToggleProps {
+  /** It is undefined until the value has loaded. */
   on: boolean | undefined;
   set: (on: boolean) => void;
+  disabled?: boolean;
 }
 
-/** Switch is a toggle row. It is disabled while `on` is undefined. */
-export const Switch = ({ name, hint, on, set }: SwitchProps) => (
+/** Toggle is a switch without a label. While its value loads, it is a placeholder that looks neither on nor off. */
+export const Toggle = ({ on, set, disabled }: ToggleProps) =>
+  on === undefined ? (
+    <span class="switch-placeholder" role="img" aria-label={t.loading} />
+  ) : (
+    <input
+      class="switch"
+      type="checkbox"
+      // biome-ignore lint/a11y/useAriaPropsForRole: a native checkbox exposes its own state
+      role="switch"
+      checked={on}
+      disabled={disabled}
+      onChange={(e) => set(e.currentTarget.checked)}
+    />
+  );
+
+/** Switch is a row with a Toggle. */
+export const Switch = ({ name, hint, ...toggle }: LabelProps & ToggleProps) => (
   <li>
     <label>
       <RowLabel name={name} hint={hint} />
-      <input
-        class="switch"
-        type="checkbox"
-        // biome-ignore lint/a11y/useAriaPropsForRole: a native checkbox exposes its own state
-        role="switch"
-        checked={Boolean(on)}
-        disabled={on === undefined}
-        onChange={(e) => set(e.currentTarget.checked)}
-      />
+      <Toggle {...toggle} />
     </label>
   </li>
 );

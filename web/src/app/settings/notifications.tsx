@@ -69,7 +69,6 @@ function BrowserSwitches() {
   const obstacle = !notificationsSupported ? strings.unsupported : permission.value === 'denied' ? strings.denied : '';
   const lacksPush = on && !pushEnabled.value && !subscribing.value;
   const problem = obstacle || (lacksPush ? `${strings.onlyWhileOpen} ${pushFailure.value}` : '');
-  const possible = !obstacle && push.value;
   const asking = useSignal(false); // Keeps the switch on while the browser shows its prompt.
   const turn = async (to: boolean) => {
     asking.value = to;
@@ -85,7 +84,8 @@ function BrowserSwitches() {
       <Switch
         name={strings.here}
         hint={pushOffered.value ? strings.hereDescription : undefined}
-        on={on || asking.value || (possible ? false : undefined)}
+        on={on || asking.value || (obstacle || push.value ? false : undefined)}
+        disabled={!on && Boolean(obstacle)}
         set={(to) => void turn(to)}
       />
       {problem && (

@@ -21,15 +21,16 @@ import { formatFutureTime, formatShortTime, formatDuration, t } from '../../i18n
 import { hasAll, wordsOf } from '../../i18n/search.ts';
 import { Policy, modelLocation } from './consent.tsx';
 import { catalog } from '../../store/assistants.ts';
+import { Toggle } from '../../ui/rows.tsx';
 import { strings } from './strings.ts';
 
-const grants = userResource<readonly Grant[]>({
+const grants = userResource<readonly Grant[] | undefined>({
   key: 'grants',
-  initial: [],
+  initial: undefined,
   events: ['GrantsChanged', 'ConsentWithdrawn'],
   fetcher: async (call) => (await call('Assistants.Grants', {})).grants ?? [],
   apply: (existing, { method, request }) =>
-    method === 'Assistants.Revoke' ? existing.filter((g) => g.id !== request.id) : existing,
+    method === 'Assistants.Revoke' ? existing?.filter((g) => g.id !== request.id) : existing,
 });
 
 const [hour, day] = [3600, 86_400];
@@ -40,7 +41,7 @@ const [hour, day] = [3600, 86_400];
  */
 export function useGrants(assistant?: string): Grant[] {
   const turn = useSignal(0);
-  const valid = grants.value.filter((g) => g.assistant === assistant && g.until! > serverNow());
+  const valid = (grants.value ?? []).filter((g) => g.assistant === assistant && g.until! > serverNow());
   const next = Math.min(serverNow() + day * 1000, ...valid.map((g) => g.until!));
   useEffect(() => {
     const timer = setTimeout(() => turn.value++, toDeviceDelay(next - serverNow()));
@@ -114,7 +115,7 @@ interface RowProps {
   icon: IconName;
   name: string;
   hint: string;
-  on: boolean;
+  on: boolean | undefined;
   disabled?: boolean;
   turn: () => void;
 }
@@ -128,8 +129,7 @@ const Row = ({ icon, name, hint, on, disabled, turn }: RowProps) => (
         <br />
         <span class="small faint">{hint}</span>
       </span>
-      {/* biome-ignore lint/a11y/useAriaPropsForRole: a native checkbox exposes its own state */}
-      <input class="switch" type="checkbox" role="switch" checked={on} disabled={disabled} onChange={turn} />
+      <Toggle on={on} disabled={disabled} set={turn} />
     </label>
   </li>
 );
@@ -185,7 +185,7 @@ function PersonalGrant({
       icon={aboutMe[scope]}
       name={strings.scopes[scope]}
       hint={given ? expiryLabel(given) : strings.personal[scope]}
-      on={Boolean(given) || requested.value}
+      on={grants.value && (Boolean(given) || requested.value)}
       disabled={!given && !allowed}
       turn={turn}
     />

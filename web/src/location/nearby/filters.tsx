@@ -90,7 +90,8 @@ function FiltersEditor() {
             <Switch
               name={strings.alike}
               hint={isMatching() ? undefined : strings.needsInterests}
-              on={isMatching() ? with_shared_interests : undefined}
+              on={isMatching() && with_shared_interests}
+              disabled={!isMatching()}
               set={(on) => set({ with_shared_interests: on })}
             />
           )}

@@ -17,7 +17,7 @@ export function NotifyAllSwitch({ conversation_id }: { conversation_id: number }
           now.value ??= on;
         },
         () => {},
-      ); // The switch stays disabled until its value loads.
+      ); // The next connection tries again.
   }, [connected.value]);
   const set = (on: boolean) => {
     now.value = on;

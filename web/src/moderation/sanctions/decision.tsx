@@ -54,7 +54,11 @@ const Fields = ({ case: c, decision: d, set }: OutcomeFieldsProps) => (
       set={(rule) => set({ rule })}
     />
     {isRemovable(c) && (
-      <Switch name={strings.removeContent} on={d.remove_content} set={(remove_content) => set({ remove_content })} />
+      <Switch
+        name={strings.removeContent}
+        on={Boolean(d.remove_content)}
+        set={(remove_content) => set({ remove_content })}
+      />
     )}
   </ul>
 );
