@@ -97,11 +97,7 @@ function useLoadStatus<T>(query: Query<T>, { quiet, showsRefusal }: Options<T>):
       if (hasAnswered.value || !connected.value) return;
       const error = query.error.value;
       if (error && !showsRefusal && !isTransient(error) && (error as KithError).code !== 'internal') return;
-      const retry = () => {
-        query.error.value = undefined;
-        return query.refetch();
-      };
-      return showLoad({ retry: error && retry });
+      return showLoad({ retry: error && query.retry });
     });
   }, [query]);
 }

@@ -34,6 +34,21 @@ test('a transient error keeps the data, and is retried until the query stops', a
   expect(fetcher).toHaveBeenCalledTimes(3);
 });
 
+test('a retry does not wait for a hanging request, and ignores its response', async () => {
+  vi.useFakeTimers();
+  const hanging = Promise.withResolvers<string>();
+  const fetcher = vi.fn().mockRejectedValueOnce(transient).mockReturnValueOnce(hanging.promise);
+  const query = createQuery<string>(fetcher.mockResolvedValue('new'));
+  await query.refetch();
+  await vi.advanceTimersByTimeAsync(retryDelay);
+  void query.retry();
+  await vi.advanceTimersByTimeAsync(0);
+  expect([query.data.value, query.error.value]).toEqual(['new', undefined]);
+  hanging.resolve('old');
+  await vi.advanceTimersByTimeAsync(retryDelay);
+  expect([query.data.value, fetcher.mock.calls.length]).toEqual(['new', 3]);
+});
+
 test.each([
   [false, null],
   [true, 'old'],

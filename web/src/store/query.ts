@@ -38,15 +38,20 @@ export function createQuery<T>(fetcher: Fetcher<T>, { initial, keepsData }: Quer
   let isQueued = false;
   let isStopped = false;
   let retryTimer: ReturnType<typeof setTimeout> | undefined;
+  let abandon: (() => void) | undefined;
 
   async function run(): Promise<void> {
     isQueued = false;
     clearTimeout(retryTimer);
     if (isStopped) return;
     try {
-      const result = await fetcher(data.peek());
+      const response = await new Promise<{ result: T } | void>((resolve, reject) => {
+        abandon = resolve;
+        fetcher(data.peek()).then((result) => resolve({ result }), reject);
+      });
+      if (!response) return;
       batch(() => {
-        data.value = result;
+        data.value = response.result;
         error.value = undefined;
         hasAnswered.value = true;
       });
@@ -66,12 +71,19 @@ export function createQuery<T>(fetcher: Fetcher<T>, { initial, keepsData }: Quer
     return running;
   }
 
+  /** retry is refetch for a user who asks for it. It abandons the running request, which may hang. */
+  function retry(): Promise<void> {
+    error.value = undefined;
+    abandon?.();
+    return refetch();
+  }
+
   function stop(): void {
     isStopped = true;
     clearTimeout(retryTimer);
   }
 
-  return { data, error, hasAnswered, refetch, stop };
+  return { data, error, hasAnswered, refetch, retry, stop };
 }
 
 /** useQueryState returns a query that lives as long as the component. Changing `fetcher` does not refetch. */
