@@ -10,7 +10,7 @@ import { invoke } from './encryption.ts';
 import { outboxRules, type OutboxItem } from './outbox.ts';
 import { contentOf } from './pending-messages.ts';
 import { eraseOtherData } from './persist.ts';
-import { dialog, log, me, updateDialog } from './state.ts';
+import { dialog, log, me, noteSent, updateDialog } from './state.ts';
 
 export { pageSize, type DetachedLog, type SyncEvent } from '@kith/sdk';
 export const { catchingUp, hasSynced, invalidate, onReset, reactions, scheduleSync } = kith.state;
@@ -28,6 +28,7 @@ export const startSync = (options?: Pick<StartOptions, 'loadFileRules'>): Promis
       ...outboxRules,
       onSuccess(item, reply) {
         showSent(item, reply);
+        noteSent(item, reply);
         showSavedDraft(item);
       },
     },

@@ -3,7 +3,7 @@
 import type { ChatFolder, ListFoldersResponse } from '@kith/sdk/types';
 import { compareDialogs, type Dialog } from '../../store/dialog.ts';
 import { userResource } from '../../store/resource.ts';
-import { archived, chats, person } from '../../store/state.ts';
+import { archived, chats, person, sendTimes } from '../../store/state.ts';
 import { matches } from './rules.ts';
 
 export const folderList = userResource<ListFoldersResponse>({
@@ -19,6 +19,8 @@ export const isInFolder = ({ rules = {} }: ChatFolder, d: Dialog) =>
 
 /** chatsIn returns a folder's chats in the order of the chat list. */
 export const chatsIn = (folder: ChatFolder) =>
-  [...chats.value, ...archived.value].filter((d) => isInFolder(folder, d)).sort(compareDialogs);
+  [...chats.value, ...archived.value]
+    .filter((d) => isInFolder(folder, d))
+    .sort((a, b) => compareDialogs(a, b, sendTimes.value));
 
 export const loadFolderSheets = () => import('./sheets.tsx');

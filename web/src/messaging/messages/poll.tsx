@@ -10,7 +10,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { formatFutureTime, formatDateTime, formatNumber, t } from '../../i18n/index.ts';
 import { isAdmin, may } from '../../store/permissions.ts';
 import { pollOf } from '../../components/text/preview.ts';
-import { fetchPolls, toggleOption, isOver, optionsIn, pollState, vote } from './polls.ts';
+import { fetchPolls, toggleOption, isFetched, isOver, optionsIn, pollState, vote } from './polls.ts';
 import { openParticipants } from './open-participants.ts';
 import { MessageText } from '../../components/text/message-text.tsx';
 
@@ -18,14 +18,14 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const conversation = d.conversation_id!;
   const { seq, body } = message;
   const known = pollState(conversation, seq);
-  const asks = known === undefined && seq > 0 && online.value;
+  const asks = !isFetched(conversation, seq) && seq > 0 && online.value;
   useEffect(() => {
     if (asks) void fetchPolls(conversation, [message]).catch(() => {});
   }, [asks]);
   if (known === null) return <MessageText said={body.content!.text!} />;
-  const poll = known ?? { options: optionsIn(body) };
+  const poll = known ?? {};
   const over = isOver(poll);
-  const { options = [], mine = [], quiz, solution } = poll;
+  const { options = optionsIn(body), mine = [], quiz, solution } = poll;
   const { voters = 0, votes = [] } = poll.result ?? {};
   const told = !quiz || mine.length > 0 || over; // Quiz results are hidden until the user answers.
   const isFinal = !known || !d.info || d.visitor || over || (quiz && mine.length > 0);

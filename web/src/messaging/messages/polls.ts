@@ -6,12 +6,40 @@ import { throttled } from '../../api/throttle.ts';
 import { perConversation } from '../../store/per-conversation.ts';
 import type { Message } from '@kith/sdk/log';
 import { pending, enqueue } from '../../store/outbox.ts';
+import { load, save } from '../../store/persist.ts';
+import { dialogs } from '../../store/state.ts';
 import { onEvent } from '../../store/sync.ts';
+import { chatOf } from '../../store/threads.ts';
 import { serverNow } from '../../store/time.ts';
 import { pollOf } from '../../components/text/preview.ts';
 
 /** Polls by seq. Null means that the message is marked as a poll, but the server has no such poll. */
 const polls = perConversation<ReadonlyMap<number, PollItem | null>>(new Map());
+
+/** The polls that the device has stored, which are shown until they are fetched. */
+const stored = perConversation<readonly PollItem[]>([]);
+const storedPrefix = 'mine:polls:';
+
+/** The number of a chat's latest polls that are stored. */
+const maxStored = 50;
+
+void load<PollItem[]>(storedPrefix).then((rows) => {
+  for (const [key, items] of rows) stored(Number(key.slice(storedPrefix.length))).value = items;
+});
+
+/** update applies fetched polls, and stores them without their texts, which must not outlive a deleted message. */
+function update(conversation: number, changes: (readonly [seq: number, poll: PollItem | null])[]) {
+  const next = new Map([...polls(conversation).value, ...changes]);
+  polls(conversation).value = next;
+  const type = dialogs.value.get(chatOf(conversation))?.info?.type;
+  if (!type || type === 'TRIBE') return; // Their messages are not stored either.
+  const items = [...stored(conversation).value.filter(({ seq }) => !next.has(seq!)), ...next.values()]
+    .flatMap((poll) =>
+      poll ? { ...poll, options: undefined, solution: poll.solution && { option: poll.solution.option } } : [],
+    )
+    .sort((a, b) => a.seq! - b.seq!);
+  void save(storedPrefix + conversation, items.slice(-maxStored));
+}
 
 /** Maximum number of polls per Polls.List request. */
 const max = 16;
@@ -28,9 +56,10 @@ async function ask(conversation: number, seqs: readonly number[]) {
   for (let i = 0; i < seqs.length; i += max) {
     const some = seqs.slice(i, i + max);
     const { polls: items = [] } = await call('Polls.List', { conversation_id: conversation, seqs: some });
-    const next = new Map(polls(conversation).value);
-    for (const seq of some) next.set(seq, items.find((p) => p.seq === seq) ?? null);
-    polls(conversation).value = next;
+    update(
+      conversation,
+      some.map((seq) => [seq, items.find((p) => p.seq === seq) ?? null]),
+    );
   }
 }
 
@@ -44,12 +73,13 @@ const pace = 500;
 
 onEvent((event) => {
   const { conversation } = event;
+  if (event.type === 'DialogLeft') void save(storedPrefix + event.body.conversation_id, undefined);
   if (event.type === 'Connected')
     for (const [id, existing] of polls.all()) void ask(id, [...existing.value.keys()].slice(-max)).catch(() => {});
   if (
     !conversation ||
     (event.type !== 'PollVoted' && event.type !== 'PollClosed') ||
-    !polls(conversation).value.has(event.body.seq!)
+    !isFetched(conversation, event.body.seq!)
   )
     return;
   const existing = changed.get(conversation);
@@ -63,12 +93,20 @@ onEvent((event) => {
   });
 });
 
+/** isFetched reports whether this page has asked the server for a poll. */
+export const isFetched = (conversation: number, seq: number) => polls(conversation).value.has(seq);
+
+const knownPoll = (conversation: number, seq: number) =>
+  isFetched(conversation, seq)
+    ? polls(conversation).value.get(seq)
+    : stored(conversation).value.find((p) => p.seq === seq);
+
 /**
  * pollState returns a poll with the user's pending vote applied. It returns undefined until loaded, and
- * null if there is no such poll.
+ * null if there is no such poll. A stored poll has no options.
  */
 export function pollState(conversation: number, seq: number): PollItem | null | undefined {
-  const poll = polls(conversation).value.get(seq);
+  const poll = knownPoll(conversation, seq);
   const sending = pending('Polls.Vote', conversation).findLast((s) => s.request.seq === seq);
   return poll && sending ? applyVote(poll, sending.request.options ?? []) : poll;
 }
@@ -76,9 +114,8 @@ export function pollState(conversation: number, seq: number): PollItem | null | 
 /** vote replaces the user's vote. Options are numbered from 1, and an empty list retracts the vote. */
 export async function vote(conversation: number, seq: number, options: number[]) {
   await enqueue('Polls.Vote', { conversation_id: conversation, seq, options });
-  const existing = polls(conversation);
-  const poll = existing.value.get(seq);
-  if (poll) existing.value = new Map(existing.value).set(seq, applyVote(poll, options));
+  const poll = knownPoll(conversation, seq);
+  if (poll) update(conversation, [[seq, applyVote(poll, options)]]);
 }
 
 /** applyVote returns a copy of the poll with the user's vote replaced by `options`. */
