@@ -1,6 +1,9 @@
 import type { Storage } from './storage.ts';
+import { copyBlobs, restoreBlobs } from './stored-blobs.ts';
 
-/** IndexedDbStorage is a Storage that also accepts values such as Blobs. */
+type Changes = Parameters<Storage['write']>[0];
+
+/** IndexedDbStorage is a Storage that also accepts values such as Blobs, even in Safari's private tabs. */
 export interface IndexedDbStorage extends Storage {
   /** destroy closes and deletes the database. */
   destroy(): Promise<void>;
@@ -12,26 +15,43 @@ export function indexedDbStorage(name = 'kith'): IndexedDbStorage {
   const begin = async (mode: IDBTransactionMode) => (await opened).transaction('rows', mode).objectStore('rows');
   const available = opened.catch(() => undefined); // Each read and write reports the error.
   const close = async () => (await available)?.close();
+  /** The last unfinished write of each key. */
+  const latestWrites = new Map<string, Changes>();
+
+  async function commit(changes: Changes) {
+    const rows = await begin('readwrite');
+    const { transaction } = rows;
+    try {
+      for (const [key, value] of changes) value === undefined ? rows.delete(key) : rows.put(value, key);
+    } catch (error) {
+      transaction.abort();
+      throw error;
+    }
+    transaction.commit(); // Commit explicitly, or a closing page could lose the write.
+    await finished(transaction);
+  }
+
   return {
     sharedName: name,
     async read(prefix) {
       const rows = await begin('readonly');
       const range = startingWith(prefix);
       const [keys, values] = await Promise.all([result(rows.getAllKeys(range)), result(rows.getAll(range))]);
-      return new Map(keys.map((key, i) => [key as string, values[i]]));
+      return new Map(keys.map((key, i) => [key as string, restoreBlobs(values[i])]));
     },
     keys: async (prefix) => (await result((await begin('readonly')).getAllKeys(startingWith(prefix)))) as string[],
     async write(changes) {
-      const rows = await begin('readwrite');
-      const { transaction } = rows;
+      for (const [key] of changes) latestWrites.set(key, changes);
+      const isLatest = ([key]: Changes[number]) => latestWrites.get(key) === changes;
       try {
-        for (const [key, value] of changes) value === undefined ? rows.delete(key) : rows.put(value, key);
+        await commit(changes);
       } catch (error) {
-        transaction.abort();
-        throw error;
+        const copies = await Promise.all(changes.map(async ([key, value]) => [key, await copyBlobs(value)] as const));
+        if (copies.every(([, copy], i) => copy === changes[i]![1])) throw error;
+        await commit(copies.filter(isLatest)); // A row may have changed again during the copying.
+      } finally {
+        for (const [key] of changes.filter(isLatest)) latestWrites.delete(key);
       }
-      transaction.commit(); // Commit explicitly, or a closing page could lose the write.
-      await finished(transaction);
     },
     close,
     async destroy() {

@@ -5,25 +5,6 @@ import type { Core } from './core.ts';
 import type { OutboxItem } from './outbox-item.ts';
 import type { UserStorage } from './user-storage.ts';
 
-/** StoredBytes replaces a Blob where IndexedDB rejects them, as in Safari's private tabs. */
-interface StoredBytes {
-  type: string;
-  bytes: ArrayBuffer;
-}
-
-/** maxCopiedBytes limits an item's files that are read into memory to be stored as StoredBytes. */
-const maxCopiedBytes = 64 << 20;
-
-const toBytes = async (blob: Blob | undefined): Promise<StoredBytes | undefined> =>
-  blob && { type: blob.type, bytes: await blob.arrayBuffer() };
-
-const toBlob = (stored: Blob | StoredBytes | undefined): Blob | undefined =>
-  stored instanceof Blob
-    ? stored
-    : stored?.bytes?.byteLength === undefined
-      ? undefined
-      : new Blob([stored.bytes], stored);
-
 export type QueuedBlobs = ReturnType<typeof createQueuedBlobs>;
 
 export function createQueuedBlobs({ outbox, onError }: Core, storage: UserStorage) {
@@ -31,9 +12,8 @@ export function createQueuedBlobs({ outbox, onError }: Core, storage: UserStorag
   const inMemory = new Map<string, Blob[]>();
 
   async function readStored(id: string): Promise<Blob[] | undefined> {
-    const stored = (await storage.read(`blobs:${id}`)).get(`blobs:${id}`) as (Blob | StoredBytes)[] | undefined;
-    const blobs = stored?.map(toBlob);
-    return blobs?.[0] ? (blobs as Blob[]) : undefined; // A storage of JSON loses them.
+    const blobs = (await storage.read(`blobs:${id}`)).get(`blobs:${id}`) as Blob[] | undefined;
+    return blobs?.[0] instanceof Blob ? blobs : undefined; // A storage of JSON loses them.
   }
 
   /** get returns an item's files. */
@@ -43,16 +23,7 @@ export function createQueuedBlobs({ outbox, onError }: Core, storage: UserStorag
   function put(id: string, blobs: Blob[] | undefined): Promise<void> {
     if (blobs) inMemory.set(id, blobs);
     else inMemory.delete(id);
-    const changes = [[`blobs:${id}`, blobs]] as const;
-    return (blobs ? storage.writeDurably(changes).catch(() => putBytes(id, blobs)) : storage.write(changes)).catch(
-      onError,
-    );
-  }
-
-  async function putBytes(id: string, blobs: Blob[]): Promise<void> {
-    const fits = blobs.reduce((sum, blob) => sum + (blob?.size ?? 0), 0) <= maxCopiedBytes;
-    const value = fits ? await Promise.all(blobs.map(toBytes)) : blobs;
-    if (inMemory.get(id) === blobs) await storage.write([[`blobs:${id}`, value]]);
+    return storage.write([[`blobs:${id}`, blobs]]).catch(onError);
   }
 
   /** toUpload returns the bytes to upload for a part. */
