@@ -304,3 +304,53 @@ browserTest('form drafts: a profile field and the name of an invite link survive
   await open();
   await until('For the flyer', () => name.inputValue());
 });
+
+browserTest("form drafts: chosen members, a report's reason and an import's name survive Back", async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', phone), await fixture.apiUser('Bob')];
+  const { page } = ann;
+  const sheet = page.getByRole('dialog');
+  /** afterBack opens a sheet, fills it in, leaves it with Back, and opens it again. */
+  const afterBack = async (open, fill) => {
+    await open();
+    await fill();
+    await page.goBack();
+    await sheet.waitFor({ state: 'detached' });
+    await open();
+    await sheet.getByText('Draft restored').waitFor();
+  };
+
+  const chat = { name: 'WhatsApp Chat with Rowers.txt', mimeType: 'text/plain' };
+  const openImport = async () => {
+    await button(page, /^New chat/).click();
+    await button(sheet, /^Import a chat/).click();
+    await chooseFiles(page, button(sheet, 'Choose file'), {
+      ...chat,
+      buffer: Buffer.from('14/03/2025, 09:01 - Annie: Hi\n'),
+    });
+  };
+  await afterBack(openImport, () => sheet.getByRole('textbox').fill('Old rowers'));
+  assert.equal(await sheet.getByRole('textbox').inputValue(), 'Old rowers');
+  await button(sheet, 'Close').click();
+
+  const club = await fixture.group('Club', ann);
+  await goTo(page, `#/c/${club}/details`);
+  await afterBack(
+    () => button(page, 'Invite people').last().click(),
+    async () => {
+      await sheet.getByRole('searchbox').fill(bob.id);
+      await sheet.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
+    },
+  );
+  await button(sheet, /Bob/).waitFor();
+  await button(sheet, 'Close').click();
+
+  const talk = await fixture.direct(ann, bob);
+  await bob.says(talk, 'buy now');
+  await goTo(page, `#/c/${talk}`);
+  const openReport = async () => {
+    await page.getByRole('log').getByText('buy now').click({ button: 'right' });
+    await page.getByRole('menuitem', { name: 'Report' }).click();
+  };
+  await afterBack(openReport, () => button(sheet, /^Spam/).click());
+  await sheet.getByRole('heading', { name: /^Spam/ }).waitFor();
+});

@@ -16,6 +16,7 @@ import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
 import { VirtualRows, type RowProps } from '../ui/virtual-rows.tsx';
 import { hasEncryptedChats } from '../store/encrypted-history.ts';
 import { isAssistant, isBot } from '../store/dialog.ts';
+import { submitDraft, useDraft } from './form-drafts.ts';
 
 /** maxNameWords is the longest text that is taken for a name, in words. */
 const maxNameWords = 3;
@@ -39,9 +40,10 @@ interface PickerProps {
 }
 
 interface PickerOptions {
+  form: string; // Identifies the draft of the selection.
   title: string;
   action: string; // Label of the confirm button.
-  done: (ids: readonly string[]) => void;
+  done: (ids: readonly string[]) => unknown; // If it returns a promise that rejects, the draft is kept.
   without?: readonly string[];
   back?: ComponentType; // The sheet that the Back button opens.
   among?: readonly string[]; // The only users to offer. By default, anyone can be found.
@@ -51,12 +53,12 @@ interface PickerOptions {
 
 /** peoplePickerSheet returns a sheet that passes the selected user IDs to `done`. */
 export const peoplePickerSheet =
-  ({ title, action, done, back, ...limits }: PickerOptions) =>
+  ({ form, title, action, done, back, ...limits }: PickerOptions) =>
   () => {
-    const chosen = useSignal<readonly string[]>([]);
+    const chosen = useDraft<readonly string[]>(form, 'people', []);
     const query = useSignal('');
     const end = () => {
-      if (chosen.value.length) done(chosen.value);
+      if (chosen.value.length) void submitDraft(form, Promise.resolve(done(chosen.value)));
     };
     return (
       <Sheet title={title}>

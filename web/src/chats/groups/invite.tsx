@@ -10,16 +10,13 @@ import { peoplePickerSheet } from '../../components/people-picker.tsx';
 /** inviteSheet returns a picker for users to invite. `existing` lists the existing members. */
 export const inviteSheet = (conversation: number, existing: readonly string[], open: boolean) =>
   peoplePickerSheet({
+    form: `invite ${conversation}`,
     title: t.invitePeople,
     action: t.add,
     without: existing,
     async done(ids) {
       closeSheet();
-      try {
-        showInviteResult(conversation, await invite(conversation, ids), open);
-      } catch {
-        /* The outbox already shows the error in a toast. */
-      }
+      showInviteResult(conversation, await invite(conversation, ids), open); // The outbox shows an error in a toast.
     },
   });
 

@@ -1,7 +1,7 @@
 // Shows what an export contains, and asks for the group's name and for the user's own messages.
 
-import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { PreviewText } from '../../components/text/bidi.tsx';
 import { formatNumber, formatTime, t } from '../../i18n/index.ts';
 import { unfinishedImports } from '../../store/imports.ts';
@@ -22,14 +22,16 @@ const maxAuthorsShown = 50;
 export function Preview({ source, transcript, back }: { source: Source; transcript: Transcript; back(): void }) {
   const { group, messages, skipped } = transcript;
   const resumed = unfinishedImports.value.find(({ sourceId }) => sourceId === group.source_id);
-  const name = useSignal(resumed?.name ?? group.name ?? '');
-  const self = useSignal(resumed?.self ?? '');
+  const form = `import ${group.source_id}`;
+  const name = useDraft(form, 'name', resumed?.name ?? group.name ?? '', true);
+  const self = useDraft(form, 'self', resumed?.self ?? '', true);
   const authors = useMemo(() => authorsOf(messages).slice(0, maxAuthorsShown), [messages]);
   const files = useMemo(() => messages.flatMap((message) => attachmentsOf(message.content)), [messages]);
   const missing = useMemo(() => files.filter(({ path }) => !source.find(path)).length, [files]);
   const days = useMemo(() => [...new Set(timeRange(messages).map(formatDay))], [messages]);
   const start = () => {
     const own = self.value ? { key: self.value, userId: me.value } : undefined;
+    clearDraft(form);
     void startImport(source, {
       transcript,
       name: name.value.trim(),

@@ -31,6 +31,7 @@ export function Team() {
   };
   const edit = (member: StaffRosterEntry) => openSheet(() => <RolesSheet member={member} onSaved={update} />);
   const picker = peoplePickerSheet({
+    form: 'staff member',
     title: strings.addMember,
     action: strings.chooseRoles,
     max: 1,

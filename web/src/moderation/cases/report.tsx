@@ -55,7 +55,7 @@ interface Props extends ReportOptions {
 }
 
 function ReportSheet(props: Props) {
-  const reason = useSignal<Reason | undefined>(undefined);
+  const reason = useDraft<Reason | undefined>(props.draft, 'reason', undefined);
   const body = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => body.current!.querySelector('button')!.focus(), [reason.value]);
   const hidden: Partial<Record<Reason, boolean>> = {
@@ -112,8 +112,8 @@ function ReportForm({
   send,
 }: Props & { reason: Reason; back: () => void }) {
   const text = useDraft(draft, 'text', '');
-  const includeEarlier = useSignal(isRequest);
-  const alsoBlock = useSignal(isRequest);
+  const includeEarlier = useDraft(draft, 'earlier', isRequest);
+  const alsoBlock = useDraft(draft, 'block', isRequest);
   const attachments = useAttachments(draft);
   const busy = useSignal(false);
   const error = useSignal('');

@@ -26,6 +26,7 @@ export const BlockedUsers = () => (
           onClick={() =>
             openSheet(
               peoplePickerSheet({
+                form: 'block',
                 title: strings.blockSomebody,
                 action: t.block,
                 back: BlockedUsers,

@@ -76,6 +76,7 @@ export function People() {
 const find = () =>
   openSheet(
     peoplePickerSheet({
+      form: 'find person',
       title: strings.findSomebody,
       action: strings.show,
       max: 1,

@@ -75,6 +75,7 @@ export function ProfilePreview() {
   const pick = () =>
     openSheet(
       peoplePickerSheet({
+        form: 'profile preview',
         title: strings.lookTo,
         action: strings.show,
         without: picked.value,

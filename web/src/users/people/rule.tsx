@@ -50,6 +50,7 @@ export const ruleSheet = (act: RuleAction) => () => {
       add={() =>
         openSheet(
           peoplePickerSheet({
+            form: `exceptions ${act} ${allowed}`,
             title: `${strings.acts[act].name}: ${allowed ? strings.always : strings.never}`,
             action: t.add,
             back: ruleSheet(act),

@@ -20,6 +20,7 @@ export async function chooseAndCall(conversation: number, video: boolean) {
   dismissCall();
   openSheet(
     peoplePickerSheet({
+      form: `call ${conversation}`,
       title: strings.chooseMembers(maxRinging),
       action: video ? t.videoCall : t.voiceCall,
       among: members?.filter((id) => !isBot(id) && !isAssistant(id)),
