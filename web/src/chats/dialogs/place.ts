@@ -7,10 +7,11 @@ export type Place = 'chats' | 'archive' | 'requests';
 
 export const currentPlace = signal<Place>(history.state?.place ?? 'chats');
 
-const storePlace = () => history.replaceState({ ...history.state, place: currentPlace.value }, '');
+const storePlace = (place = currentPlace.value) => history.replaceState({ ...history.state, place }, '');
 
-export function openPlace(place: Place): void {
-  storePlace();
+/** openPlace shows a list. Back then leads to `from`. */
+export function openPlace(place: Place, from = currentPlace.value): void {
+  storePlace(from);
   history.pushState({ place, opensPlace: true }, '');
   currentPlace.value = place;
 }
@@ -28,5 +29,7 @@ export function closePlace(): void {
 // This event also fires for a link, whose entry has no state yet.
 addEventListener('popstate', () => {
   if (history.state?.place) currentPlace.value = history.state.place;
-  else if (currentPlace.value !== 'chats') storePlace();
+  else if (currentPlace.value === 'chats') return;
+  else if (history.state || location.hash !== '#/') storePlace();
+  else openPlace(currentPlace.value, 'chats'); // The user has left a chat for the list, and Back must not reopen it.
 });
