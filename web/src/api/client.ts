@@ -12,6 +12,9 @@ import { auth } from './session.ts';
 /** The codes of background errors that need no report. The screens explain an ended session, and storage is optional. */
 const expectedErrors = ['unauthorized', 'restricted', 'storage', 'offline'];
 
+/** The screens accept no new message once the outbox has this many items. Each change of the outbox scans them all. */
+export const maxQueuedItems = 5000;
+
 export const kith: KithClient = KithClient.create({
   url: serverOrigin() || 'http://localhost', // Unit tests have no location.
   auth,
@@ -25,7 +28,7 @@ export const kith: KithClient = KithClient.create({
   eraseOutboxWhenRevoked: true,
   allowGaps: true,
   stayConnected: !nativeApp,
-  maxOutbox: Infinity, // The composer is cleared at once, so a refusal would lose the text.
+  maxOutbox: 2 * maxQueuedItems, // The reserve takes the rest of an accepted batch, drafts, and commands such as a block.
   get device() {
     return deviceInfo();
   },

@@ -53,8 +53,15 @@ export function Toast() {
     }, 6000);
     return () => clearTimeout(timer);
   }, [lastError.value]);
+  // Only a popover can be drawn above a modal dialog.
+  const coversModal = Boolean(lastError.value && modalCount.value);
   return (
-    <p class="toast" role="alert">
+    <p
+      class="toast"
+      role="alert"
+      popover={coversModal ? 'manual' : undefined}
+      ref={(box) => void (coversModal && box?.togglePopover(true))}
+    >
       {lastError.value && <span class="card">{lastError.value}</span>}
       {!modalCount.value && <UndoOffer />}
       {!modalCount.value && <LoadStatus />}

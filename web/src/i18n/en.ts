@@ -150,6 +150,7 @@ export const en = {
   sent: 'sent',
   read: 'read',
   notSent: 'Not sent. Try again',
+  outboxFull: 'Too many unsent messages. Wait until they’re sent, or discard some.',
   mayBeSent: 'This may have been sent already. Check before retrying.',
   tryAgain: 'Try again',
   discard: 'Discard',

@@ -140,6 +140,7 @@ export const zh: Text = {
   sent: '已发送',
   read: '已读',
   notSent: '未发送，点按重试',
+  outboxFull: '未发送的消息过多。请等待发送完成，或删除部分消息。',
   mayBeSent: '消息可能已发出，请确认后再重试。',
   tryAgain: '重试',
   discard: '放弃',

@@ -4,15 +4,33 @@
 import { laneOf, makesMessage, mayBeSent, reasonLost, textOf, uploading } from '@kith/sdk';
 import type { KithError, Method, OutboxItem, OutboxRules } from '@kith/sdk';
 import { signal } from '@preact/signals';
-import { kith } from '../api/client.ts';
+import { kith, maxQueuedItems } from '../api/client.ts';
+import { t } from '../i18n/index.ts';
 import { perConversation } from './per-conversation.ts';
 import { load, save } from './persist.ts';
 import { errorPrompts, mentionResolvers } from './slots.ts';
 
 export { isProtective, laneOf, makesMessage, uploading, type OutboxItem, type PendingFile } from '@kith/sdk';
 
+export const outbox = kith.outbox.items;
+
 /** enqueue queues a command at once. Its promise resolves with the reply, and callers may ignore it. */
-export const { items: outbox, submit: enqueue } = kith.outbox;
+export const enqueue: typeof kith.outbox.submit = (...args) => reportIfFull(kith.outbox.submit(...args));
+
+/** reportIfFull tells the user if the outbox has refused a command. It returns `reply`. */
+export function reportIfFull<T>(reply: Promise<T>): Promise<T> {
+  reply.catch((error: KithError) => {
+    if (error.code === 'outbox_full') lastError.value = error.message = t.outboxFull;
+  });
+  return reply;
+}
+
+/** checkOutboxRoom reports whether a new message fits, and tells the user if not. Call it before clearing their input. */
+export function checkOutboxRoom(): boolean {
+  const hasRoom = outbox.peek().length < maxQueuedItems;
+  if (!hasRoom) lastError.value = t.outboxFull;
+  return hasRoom;
+}
 
 /** resend retries a failed item. */
 export const resend = (id: string): void => void kith.outbox.retry(id);

@@ -22,7 +22,7 @@ import { hostOf } from '@kith/sdk/rich-text/spans';
 import { unformattedMenu } from '../../components/text/unformatted-menu.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import { load, save } from '../../store/persist.ts';
-import { enqueue } from '../../store/outbox.ts';
+import { checkOutboxRoom, enqueue } from '../../store/outbox.ts';
 import { nameOf, person } from '../../store/state.ts';
 import { formatNumber, t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
@@ -126,7 +126,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
     Boolean(poll ? request(poll) : (text.trim() || images.length || url) && (!url || hostOf(url)));
   const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
-    if (!ready) return;
+    if (!ready || !checkOutboxRoom()) return;
     const words = text.trim() ? withHashtags(parse(draft.value)) : undefined;
     const said = { text: words, ...(url && { link: preview?.ready() ?? { url } }) };
     if (poll) void enqueue('Polls.Create', { conversation_id, readers, ...request(poll)! });

@@ -16,7 +16,7 @@ import { maskSpoilers } from '@kith/sdk/rich-text/spans';
 import { Origin } from '../../messaging/messages/origin.tsx';
 import { unformattedMenu } from '../../components/text/unformatted-menu.ts';
 import { route, toComment, toTribe } from '../../route.ts';
-import { pending, enqueue, type OutboxItem } from '../../store/outbox.ts';
+import { checkOutboxRoom, pending, enqueue, type OutboxItem } from '../../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../../store/state.ts';
 import { watchConversation } from '../../store/sync.ts';
 import { serverNow } from '../../store/time.ts';
@@ -571,7 +571,7 @@ function CommentComposer({
   };
   const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
-    if (!text.trim()) return;
+    if (!text.trim() || !checkOutboxRoom()) return;
     const written = begun.value;
     const content = { text: asText(parse(written)) };
     begun.value = edits ? withoutEdit(written) : { text: '' };

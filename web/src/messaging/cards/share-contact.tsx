@@ -2,10 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import type { Contact } from '@kith/sdk/types';
+import { clearDraft, useDraft } from '../../components/form-drafts.ts';
 import { PeoplePicker } from '../../components/people-picker.tsx';
 import { t } from '../../i18n/index.ts';
 import { lastSeq } from '@kith/sdk/log';
-import { enqueue } from '../../store/outbox.ts';
+import { checkOutboxRoom, enqueue } from '../../store/outbox.ts';
 import { log, ownName, person } from '../../store/state.ts';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { isPhoneNumber } from './contact-card.tsx';
@@ -23,10 +24,13 @@ function send(conversation_id: number, contact: Contact) {
 }
 
 function ShareUsers({ conversation }: { conversation: number }) {
-  const chosen = useSignal<readonly string[]>([]);
+  const form = `share contact ${conversation}`;
+  const chosen = useDraft<readonly string[]>(form, 'people', []);
   const query = useSignal('');
   // The card omits the sender's private name for the user, and the phone number, which has its own audience.
   const done = () => {
+    if (!checkOutboxRoom()) return;
+    clearDraft(form);
     for (const user_id of chosen.value) send(conversation, { user_id, name: ownName(person(user_id)) });
   };
   return (
@@ -47,6 +51,7 @@ function ShareUsers({ conversation }: { conversation: number }) {
 function ShareNumber({ conversation }: { conversation: number }) {
   const submit = (e: Event) => {
     e.preventDefault();
+    if (!checkOutboxRoom()) return;
     const fields = new FormData(e.currentTarget as HTMLFormElement);
     send(conversation, { name: String(fields.get('name')).trim(), phone: String(fields.get('phone')).trim() });
   };

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../../ui/icons.tsx';
 import { offerUndo } from '../../ui/undo.tsx';
-import { lastError } from '../../store/outbox.ts';
+import { checkOutboxRoom, lastError } from '../../store/outbox.ts';
 import { beforeErase } from '../../store/persist.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { pauseOthers, useObjectUrl } from './common.tsx';
@@ -50,6 +50,7 @@ function finish(conversation: number) {
 }
 
 async function discard(conversation: number, { duration, levels }: UnsentRecording) {
+  if (!checkOutboxRoom()) return;
   const sound = await finish(conversation);
   if (!sound?.size || duration.value < minDuration) return;
   const audio = { sound, duration: duration.value, levels };

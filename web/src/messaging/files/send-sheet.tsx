@@ -3,6 +3,7 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
+import { checkOutboxRoom } from '../../store/outbox.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Switch } from '../../ui/rows.tsx';
@@ -144,7 +145,7 @@ function SendSheet({ dialog: d, asDocuments, viewOnce }: { dialog: Dialog; asDoc
     const parse = pendingParser.value;
     if (!parse || all.some((f) => !f.kind)) return;
     pendingParser.value = undefined;
-    if (!canSend) return;
+    if (!canSend || !checkOutboxRoom()) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => composerField()?.focus()); // Runs after the sheet restores focus.
     clearCaption();

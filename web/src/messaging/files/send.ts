@@ -11,7 +11,16 @@ import { confirm } from '../../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../../store/drafts.ts';
 import { load } from '../../store/persist.ts';
 import { lastSeq } from '@kith/sdk/log';
-import { autoDelete, discard, outbox, enqueue, uploading, type OutboxItem } from '../../store/outbox.ts';
+import {
+  autoDelete,
+  discard,
+  outbox,
+  checkOutboxRoom,
+  enqueue,
+  reportIfFull,
+  uploading,
+  type OutboxItem,
+} from '../../store/outbox.ts';
 import { log } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { encryptedPrefix, itemsOf, textOf, withCaption } from '../../store/message-content.ts';
@@ -27,7 +36,7 @@ export type { AddFile };
 export const blobsOf = (id: string) => kith.queuedFiles(id);
 
 /** enqueueWithFiles queues a request that is sent after its files have been uploaded. */
-export const enqueueWithFiles = kith.submitWithFiles.bind(kith);
+export const enqueueWithFiles: typeof kith.submitWithFiles = (...args) => reportIfFull(kith.submitWithFiles(...args));
 
 type Reply = Request<'Messages.Send'>['reply'];
 
@@ -125,7 +134,7 @@ async function sendOriginals({
   request: { conversation_id, content, reply },
 }: OutboxItem<'Messages.Send'>) {
   const blobs = await blobsOf(id);
-  if (!blobs) return;
+  if (!blobs || !checkOutboxRoom()) return;
   const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Excludes video posters.
   send(
     conversation_id!,

@@ -6,7 +6,7 @@ import { lastSeq, type Message } from '@kith/sdk/log';
 import { isSaved, type Dialog } from '../../store/dialog.ts';
 import { maxTextLength } from '../../store/drafts.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
-import { enqueue } from '../../store/outbox.ts';
+import { checkOutboxRoom, enqueue } from '../../store/outbox.ts';
 import { archived, chats, log } from '../../store/state.ts';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
@@ -65,7 +65,7 @@ export function Forward({ conversation, messages }: { conversation: number; mess
     if (ids.size === 1 && !ids.has(conversation)) navigate(toChat([...ids][0]!));
   };
   const submit = async (picked: readonly number[]) => {
-    if (busy.value) return;
+    if (busy.value || !checkOutboxRoom()) return;
     busy.value = true;
     problem.value = '';
     await forward(picked).catch((error: Error) => {

@@ -2,7 +2,7 @@
 
 import type { CreatePollRequest } from '@kith/sdk/types';
 import type { Dialog } from '../../store/dialog.ts';
-import { enqueue } from '../../store/outbox.ts';
+import { checkOutboxRoom, enqueue } from '../../store/outbox.ts';
 import { Select, Switch } from '../../ui/rows.tsx';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { Icon } from '../../ui/icons.tsx';
@@ -60,7 +60,7 @@ export function NewPoll({ dialog: d }: { dialog: Dialog }) {
   const ready = request(draft.value);
   const submit = (e: Event) => {
     e.preventDefault();
-    if (!ready) return;
+    if (!ready || !checkOutboxRoom()) return;
     closeSheet();
     clearDraft(form); // A poll that fails stays in the chat.
     void enqueue('Polls.Create', { conversation_id, ...ready });
