@@ -137,7 +137,7 @@ async function exportAndDelete(page, check, send) {
 
 async function contactSupportAndLeave(page, check) {
   await open(page, 'Support');
-  await page.getByRole('button', { name: 'Contact support' }).click();
+  await page.getByRole('button', { name: 'Contact support Ask a question, or get a lost account back' }).click();
   await page.getByRole('textbox', { name: 'Message' }).fill('Can I get an invoice?');
   await page.keyboard.press('Enter');
   await page.getByRole('log').getByText('Can I get an invoice?').waitFor();

@@ -4,6 +4,7 @@ import { useEffect } from 'preact/hooks';
 import { closeCode } from '../../api/socket.ts';
 import type { OwnCase } from '@kith/sdk/types';
 import { formatShortTime, t } from '../../i18n/index.ts';
+import { age } from '../../store/age.ts';
 import { useQuery } from '../../store/queries.ts';
 import { Rows } from '../../ui/rows.tsx';
 import { modalCount } from '../../ui/sheet.tsx';
@@ -37,7 +38,7 @@ function HelpPage({ cases }: { cases: readonly OwnCase[] }) {
         <HelpRow
           icon="chats"
           name={strings.contact}
-          hint={strings.contactHint}
+          hint={age.value.asked ? strings.contactHintWithAge : strings.contactHint}
           onClick={() => openOwnCase(ongoing?.id)}
         />
         {helpRows.map((Row, i) => (

@@ -61,7 +61,8 @@ export const en = {
 
   // Help and support
   contact: 'Contact support',
-  contactHint: 'Ask a question, correct your date of birth, or get a lost account back',
+  contactHint: 'Ask a question, or get a lost account back',
+  contactHintWithAge: 'Ask a question, correct your date of birth, or get a lost account back',
   ownCases: 'Your reports and requests',
   noCases: 'When you report something or contact us, you can follow it here.',
   howCanWeHelp: 'How can we help?',

@@ -61,7 +61,8 @@ export const zh: Strings = {
 
   // Help and support
   contact: '联系客服',
-  contactHint: '咨询问题、更正出生日期或找回账号',
+  contactHint: '咨询问题或找回账号',
+  contactHintWithAge: '咨询问题、更正出生日期或找回账号',
   ownCases: '你的举报和请求',
   noCases: '提交举报或联系我们后，可在这里查看进度。',
   howCanWeHelp: '需要什么帮助？',
