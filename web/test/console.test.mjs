@@ -259,6 +259,9 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     if (path === 'storage') await page.sees('Top writers today');
     if (path === 'storage' || path === 'configuration') await page.getByRole('searchbox').fill('device'); // All rows are alike, and axe is slow.
     await until([], () => page.evaluate(accessibilityViolations));
+    await page.setViewportSize({ width: 390, height: 900 });
+    const cutOff = (tables) => tables.filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.ariaLabel);
+    assert.deepEqual(await page.locator('.table-scroll').evaluateAll(cutOff), [], 'tables must fit a phone');
     await page.presses('Copy as curl');
     JSON.parse(execSync(`${await page.evaluate(() => window.copied)} --silent --fail`));
   }

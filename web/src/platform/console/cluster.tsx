@@ -67,7 +67,6 @@ const Sets = ({ rows }: { rows: ReplicaSet[] }) => (
   <Card title="Replica sets">
     <Table
       of="Replica sets"
-      stacked
       rows={rows}
       none={['globe', '']}
       columns={[
@@ -99,7 +98,6 @@ const Nodes = ({ title, nodes }: { title: string; nodes: Node[] }) => (
   <Card title={title}>
     <Table
       of={title}
-      stacked
       rows={nodes}
       none={['globe', '']}
       columns={[
@@ -131,7 +129,6 @@ const Gateways = ({ rows }: { rows: Gateway[] }) => (
   <Card title="Gateways">
     <Table
       of="Gateways"
-      stacked
       rows={rows}
       none={['globe', 'No gateway is connected. Start one with kith gateway.']}
       columns={[

@@ -111,14 +111,11 @@ export function Table<T>({
   rows,
   columns,
   none,
-  stacked,
 }: {
   of: string;
   rows: T[];
   columns: Column<T>[];
   none: [IconName, string];
-  /** Shows each row as a block on a narrow screen. */
-  stacked?: boolean;
 }) {
   if (!rows.length)
     return (
@@ -127,6 +124,8 @@ export function Table<T>({
         <p class="soft">{none[1]}</p>
       </div>
     );
+  // A phone has room for three short columns. A wider table shows each row as a block there.
+  const stacked = columns.length > 3 || (columns.length > 2 && columns.some(([, , kind]) => kind === 'long'));
   return (
     <div class={stacked ? 'table-scroll stacked' : 'table-scroll'} role="group" aria-label={of} tabIndex={0}>
       <table>

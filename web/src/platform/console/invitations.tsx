@@ -16,7 +16,6 @@ export function Invitations({ query }: { query: Query<InvitationList> }) {
     <Card title="Pending invitations">
       <Table
         of="Pending invitations"
-        stacked
         rows={query.answer.invitations}
         none={['people', 'No pending invitations.']}
         columns={[

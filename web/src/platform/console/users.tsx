@@ -252,7 +252,6 @@ export function User({ id }: { id: string }) {
           >
             <Table
               of="Devices"
-              stacked
               rows={p.devices}
               none={['laptop', 'No signed-in devices.']}
               columns={[
