@@ -21,6 +21,10 @@ export class FakeModel {
     const parts = [];
     for await (const part of request) parts.push(part);
     if (this.isDown) return void reply.writeHead(400).end();
+    if (request.method === 'GET') {
+      const models = { object: 'list', data: [{ id: 'fake', object: 'model' }] };
+      return void reply.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(models));
+    }
     reply.writeHead(200, { 'Content-Type': 'text/event-stream' });
     this.#asked.push(new Answer(JSON.parse(Buffer.concat(parts)), reply));
   }
