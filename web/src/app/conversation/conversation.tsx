@@ -8,7 +8,7 @@ import { isService, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { person } from '../../store/state.ts';
 import { titleOf } from '../../store/titles.ts';
-import { chatMenu } from '../../chats/dialogs/menu.ts';
+import { openChatMenu } from '../../chats/dialogs/open-menu.ts';
 import { markUnread } from '../../store/chat-settings.ts';
 import { useOnMap } from '../../chats/groups/on-map.ts';
 import { memberCountLabel, useOnlineCount } from '../../chats/groups/presence.ts';
@@ -85,7 +85,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         >
           <Icon name="search" />
         </button>
-        <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
+        <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => openChatMenu(e, d)}>
           <Icon name="more" />
         </button>
       </header>

@@ -6,7 +6,7 @@ import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';
 import { hasPosts, isMuted, isSaved, isService, isUnread, type Dialog } from '../../store/dialog.ts';
-import { archived, chats, me, nameOf, person, requests } from '../../store/state.ts';
+import { archived, chats, me, nameOf, person, requests, sendTimes } from '../../store/state.ts';
 import type { Message } from '@kith/sdk/log';
 import { pending } from '../../store/outbox.ts';
 import { hasSynced, hasUnavailableChats } from '../../store/sync.ts';
@@ -34,7 +34,7 @@ import {
 } from '../../store/search.ts';
 import { formatShortTime, formatNumber, t } from '../../i18n/index.ts';
 import { hasAll, wordsOf } from '../../i18n/search.ts';
-import { chatMenu } from './menu.ts';
+import { openChatMenu } from './open-menu.ts';
 import { importedName, titleOf } from '../../store/titles.ts';
 import { useReadThrough, wasRead, Ticks } from '../../components/read-status.tsx';
 import { typingIn } from './typing.ts';
@@ -286,6 +286,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
   const quiet = isMuted(d);
   const last = d.state?.last as Message | undefined;
   const readThrough = useReadThrough(d, last, false);
+  const sending = pending('Messages.Send', d.conversation_id!).length > 0;
   return (
     <a
       href={(here ? toChat : toChatAsLeft)(d.conversation_id!)}
@@ -293,9 +294,9 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
       data-item
       tabIndex={-1}
       onClick={here ? focusComposer : undefined}
-      onContextMenu={(e) => chatMenu(e, d)}
+      onContextMenu={(e) => openChatMenu(e, d)}
       onKeyDown={(e) => {
-        if (e.key === 'm') chatMenu(e, d);
+        if (e.key === 'm') openChatMenu(e, d);
       }}
     >
       <ChatAvatar dialog={d} />
@@ -316,8 +317,8 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
           )}
           {last && (
             <time>
-              {!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last, readThrough)} />}
-              {formatShortTime(last.at)}
+              {!sending && <Ticks read={wasRead(d, last, readThrough)} />}
+              {formatShortTime(sending ? sendTimes.value.get(d.conversation_id)! : last.at)}
             </time>
           )}
         </span>

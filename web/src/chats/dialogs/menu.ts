@@ -4,7 +4,7 @@ import { isSecret } from '../../store/encryption.ts';
 import { isMuted, isSaved, isService, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { updateDialog, chats } from '../../store/state.ts';
-import { menuPosition, openMenu, type MenuItem, type MenuPosition } from '../../ui/menu.tsx';
+import { openMenu, type MenuItem, type MenuPosition } from '../../ui/menu.tsx';
 import { t } from '../../i18n/index.ts';
 import { updateSetting, mute, muteFor, muteChoices, mutedUntilLabel, markUnread } from '../../store/chat-settings.ts';
 import { hasUnread, unreadThreads } from '../../store/tribe-activity.ts';
@@ -35,16 +35,15 @@ export const muteItem = (
           ),
       };
 
-export function chatMenu(event: Event, d: Dialog) {
+export function chatMenu(position: MenuPosition, d: Dialog) {
   const conversation_id = d.conversation_id!;
-  const position = menuPosition(event);
-  if (d.former) return openMenu(event, t.whatToDo, chatMenuItems.former.all(d, position));
+  if (d.former) return openMenu(position, t.whatToDo, chatMenuItems.former.all(d, position));
   const { pinned = 0, archived = false } = d.settings ?? {};
   const pins = chats.value.filter((c) => c.settings?.pinned).length;
   const secret = isSecret(conversation_id);
   const clear = (deleteChat: boolean) => async () =>
     clearConfirmations.first(d, deleteChat) ?? (await import('./clear.tsx')).confirmClear(d, deleteChat);
-  openMenu(event, t.whatToDo, [
+  openMenu(position, t.whatToDo, [
     {
       icon: 'pin',
       name: pinned ? t.unpin : t.pin,

@@ -11,6 +11,7 @@ import { isAssistant, moderates, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { formatDuration, t } from '../../i18n/index.ts';
 import { detailsButtons } from '../../slots/details.ts';
+import './groups.css';
 
 /** ChatActions is the row of buttons below the profile card: calls and search. */
 export function ChatActions({ dialog }: { dialog: Dialog }) {

@@ -1,7 +1,7 @@
 // A user's page. It works like a tribe with a single author, and uses the same post components.
 
 import { useEffect } from 'preact/hooks';
-import { chatMenu } from '../../chats/dialogs/menu.ts';
+import { openChatMenu } from '../../chats/dialogs/open-menu.ts';
 import { markUnread } from '../../store/chat-settings.ts';
 import { memberCountLabel } from '../../chats/groups/presence.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
@@ -100,7 +100,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
             </button>
           )}
           {d ? (
-            <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
+            <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => openChatMenu(e, d)}>
               <Icon name="more" />
             </button>
           ) : (

@@ -13,6 +13,7 @@ import { contacts } from './contacts.ts';
 import { importBook } from './import-book.ts';
 import { bookOf, maxCards, cleanName, type Book, type Card } from './book.ts';
 import { strings } from './strings.ts';
+import './address-book.css';
 
 /** The maximum file size in bytes. It is high because vCards can embed photos. */
 const largest = 100e6;

@@ -7,6 +7,7 @@ import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { me, nameOf, person } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { updateProfile } from './update.ts';
+import './profiles.css';
 
 const drawings = [
   'maya',

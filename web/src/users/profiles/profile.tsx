@@ -23,6 +23,7 @@ import { toSettings } from '../../route.ts';
 import { ownCredentials } from '../../store/credentials.ts';
 import { offers } from '../../store/features.ts';
 import { Icon } from '../../ui/icons.tsx';
+import './profiles.css';
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);

@@ -12,6 +12,7 @@ import { fetchProfiles } from '../../store/sync.ts';
 import { t } from '../../i18n/index.ts';
 import { reauthentications } from '../../slots/account.ts';
 import { debounceLatest, checkUsername, type Availability } from './availability.ts';
+import './profiles.css';
 
 /** Debounce delay for availability checks, in ms. */
 const pause = 250;
