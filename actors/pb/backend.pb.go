@@ -21,9 +21,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CreateUserRequest has the profile fields of ChangeProfileRequest, with the same rules. They come from your backend,
+// so the webhook does not check them.
 type CreateUserRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	FirstName     *string                `protobuf:"bytes,2,opt,name=first_name,json=firstName,proto3,oneof" json:"first_name,omitempty"` // Required with any other field, unless the user has one.
+	LastName      *string                `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3,oneof" json:"last_name,omitempty"`
+	Avatar        *string                `protobuf:"bytes,4,opt,name=avatar,proto3,oneof" json:"avatar,omitempty"` // An image's URL, at most 512 bytes. The server never fetches it.
+	CustomFields  []*CustomField         `protobuf:"bytes,5,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -63,6 +69,34 @@ func (x *CreateUserRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *CreateUserRequest) GetFirstName() string {
+	if x != nil && x.FirstName != nil {
+		return *x.FirstName
+	}
+	return ""
+}
+
+func (x *CreateUserRequest) GetLastName() string {
+	if x != nil && x.LastName != nil {
+		return *x.LastName
+	}
+	return ""
+}
+
+func (x *CreateUserRequest) GetAvatar() string {
+	if x != nil && x.Avatar != nil {
+		return *x.Avatar
+	}
+	return ""
+}
+
+func (x *CreateUserRequest) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
 }
 
 type CreateUserResponse struct {
@@ -160,6 +194,9 @@ type GetUserResponse struct {
 	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The reason for the suspension. Empty if the user is not suspended.
 	FirstName     string                 `protobuf:"bytes,90,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	Metadata      []*UserAttribute       `protobuf:"bytes,91,rep,name=metadata,proto3" json:"metadata,omitempty"` // Sorted by key.
+	LastName      string                 `protobuf:"bytes,4,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
+	Avatar        string                 `protobuf:"bytes,5,opt,name=avatar,proto3" json:"avatar,omitempty"`
+	CustomFields  []*CustomField         `protobuf:"bytes,6,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"` // Sorted by key.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -225,6 +262,27 @@ func (x *GetUserResponse) GetFirstName() string {
 func (x *GetUserResponse) GetMetadata() []*UserAttribute {
 	if x != nil {
 		return x.Metadata
+	}
+	return nil
+}
+
+func (x *GetUserResponse) GetLastName() string {
+	if x != nil {
+		return x.LastName
+	}
+	return ""
+}
+
+func (x *GetUserResponse) GetAvatar() string {
+	if x != nil {
+		return x.Avatar
+	}
+	return ""
+}
+
+func (x *GetUserResponse) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
 	}
 	return nil
 }
@@ -1324,13 +1382,22 @@ var File_actors_feature_platform_backend_backend_proto protoreflect.FileDescript
 
 const file_actors_feature_platform_backend_backend_proto_rawDesc = "" +
 	"\n" +
-	"-actors/feature/platform/backend/backend.proto\x12\akith.v1\x1a1actors/feature/platform/directory/directory.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\",\n" +
+	"-actors/feature/platform/backend/backend.proto\x12\akith.v1\x1a1actors/feature/platform/directory/directory.proto\x1a(actors/feature/users/people/people.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x8a\x02\n" +
 	"\x11CreateUserRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\".\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12(\n" +
+	"\n" +
+	"first_name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04H\x00R\tfirstName\x88\x01\x01\x12&\n" +
+	"\tlast_name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04H\x01R\blastName\x88\x01\x01\x12!\n" +
+	"\x06avatar\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04H\x02R\x06avatar\x88\x01\x01\x12?\n" +
+	"\rcustom_fields\x18\x05 \x03(\v2\x14.kith.v1.CustomFieldB\x04\xb8\xb5\x18\x04R\fcustomFieldsB\r\n" +
+	"\v_first_nameB\f\n" +
+	"\n" +
+	"_last_nameB\t\n" +
+	"\a_avatar\".\n" +
 	"\x12CreateUserResponse\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\")\n" +
 	"\x0eGetUserRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xc0\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xb0\x02\n" +
 	"\x0fGetUserResponse\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x01 \x01(\x03R\tcreatedAt\x12\x16\n" +
@@ -1338,7 +1405,10 @@ const file_actors_feature_platform_backend_backend_proto_rawDesc = "" +
 	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\x12\x1d\n" +
 	"\n" +
 	"first_name\x18Z \x01(\tR\tfirstName\x122\n" +
-	"\bmetadata\x18[ \x03(\v2\x16.kith.v1.UserAttributeR\bmetadata\"e\n" +
+	"\bmetadata\x18[ \x03(\v2\x16.kith.v1.UserAttributeR\bmetadata\x12\x1b\n" +
+	"\tlast_name\x18\x04 \x01(\tR\blastName\x12\x16\n" +
+	"\x06avatar\x18\x05 \x01(\tR\x06avatar\x129\n" +
+	"\rcustom_fields\x18\x06 \x03(\v2\x14.kith.v1.CustomFieldR\fcustomFields\"e\n" +
 	"\x16SetUserPasswordRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpassword\x18\x02 \x01(\tR\bpassword\x12\x16\n" +
@@ -1465,48 +1535,51 @@ var file_actors_feature_platform_backend_backend_proto_goTypes = []any{
 	(*ListKeysResponse)(nil),        // 23: kith.v1.ListKeysResponse
 	(*LongKeyToken)(nil),            // 24: kith.v1.LongKeyToken
 	(*ServerKey)(nil),               // 25: kith.v1.ServerKey
-	(*ErrorInfo)(nil),               // 26: kith.v1.ErrorInfo
-	(Op_Scope)(0),                   // 27: kith.v1.Op.Scope
-	(*ListUsersRequest)(nil),        // 28: kith.v1.ListUsersRequest
-	(*ListUsersResponse)(nil),       // 29: kith.v1.ListUsersResponse
+	(*CustomField)(nil),             // 26: kith.v1.CustomField
+	(*ErrorInfo)(nil),               // 27: kith.v1.ErrorInfo
+	(Op_Scope)(0),                   // 28: kith.v1.Op.Scope
+	(*ListUsersRequest)(nil),        // 29: kith.v1.ListUsersRequest
+	(*ListUsersResponse)(nil),       // 30: kith.v1.ListUsersResponse
 }
 var file_actors_feature_platform_backend_backend_proto_depIdxs = []int32{
-	8,  // 0: kith.v1.GetUserResponse.metadata:type_name -> kith.v1.UserAttribute
-	8,  // 1: kith.v1.SetUserMetadataRequest.attributes:type_name -> kith.v1.UserAttribute
-	8,  // 2: kith.v1.UserMetadata.attributes:type_name -> kith.v1.UserAttribute
-	26, // 3: kith.v1.ActAsUserResponse.required:type_name -> kith.v1.ErrorInfo
-	25, // 4: kith.v1.CreateKeyRequest.key:type_name -> kith.v1.ServerKey
-	25, // 5: kith.v1.ListKeysResponse.keys:type_name -> kith.v1.ServerKey
-	27, // 6: kith.v1.ServerKey.scopes:type_name -> kith.v1.Op.Scope
-	0,  // 7: kith.v1.Users.Create:input_type -> kith.v1.CreateUserRequest
-	28, // 8: kith.v1.Users.List:input_type -> kith.v1.ListUsersRequest
-	2,  // 9: kith.v1.Users.Get:input_type -> kith.v1.GetUserRequest
-	10, // 10: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
-	12, // 11: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
-	14, // 12: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
-	4,  // 13: kith.v1.Users.SetPassword:input_type -> kith.v1.SetUserPasswordRequest
-	6,  // 14: kith.v1.Users.SetMetadata:input_type -> kith.v1.SetUserMetadataRequest
-	16, // 15: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
-	18, // 16: kith.v1.ServerKeys.Create:input_type -> kith.v1.CreateKeyRequest
-	20, // 17: kith.v1.ServerKeys.Revoke:input_type -> kith.v1.RevokeKeyRequest
-	22, // 18: kith.v1.ServerKeys.List:input_type -> kith.v1.ListKeysRequest
-	1,  // 19: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
-	29, // 20: kith.v1.Users.List:output_type -> kith.v1.ListUsersResponse
-	3,  // 21: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
-	11, // 22: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
-	13, // 23: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
-	15, // 24: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
-	5,  // 25: kith.v1.Users.SetPassword:output_type -> kith.v1.SetUserPasswordResponse
-	7,  // 26: kith.v1.Users.SetMetadata:output_type -> kith.v1.SetUserMetadataResponse
-	17, // 27: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
-	19, // 28: kith.v1.ServerKeys.Create:output_type -> kith.v1.CreateKeyResponse
-	21, // 29: kith.v1.ServerKeys.Revoke:output_type -> kith.v1.RevokeKeyResponse
-	23, // 30: kith.v1.ServerKeys.List:output_type -> kith.v1.ListKeysResponse
-	19, // [19:31] is the sub-list for method output_type
-	7,  // [7:19] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	26, // 0: kith.v1.CreateUserRequest.custom_fields:type_name -> kith.v1.CustomField
+	8,  // 1: kith.v1.GetUserResponse.metadata:type_name -> kith.v1.UserAttribute
+	26, // 2: kith.v1.GetUserResponse.custom_fields:type_name -> kith.v1.CustomField
+	8,  // 3: kith.v1.SetUserMetadataRequest.attributes:type_name -> kith.v1.UserAttribute
+	8,  // 4: kith.v1.UserMetadata.attributes:type_name -> kith.v1.UserAttribute
+	27, // 5: kith.v1.ActAsUserResponse.required:type_name -> kith.v1.ErrorInfo
+	25, // 6: kith.v1.CreateKeyRequest.key:type_name -> kith.v1.ServerKey
+	25, // 7: kith.v1.ListKeysResponse.keys:type_name -> kith.v1.ServerKey
+	28, // 8: kith.v1.ServerKey.scopes:type_name -> kith.v1.Op.Scope
+	0,  // 9: kith.v1.Users.Create:input_type -> kith.v1.CreateUserRequest
+	29, // 10: kith.v1.Users.List:input_type -> kith.v1.ListUsersRequest
+	2,  // 11: kith.v1.Users.Get:input_type -> kith.v1.GetUserRequest
+	10, // 12: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
+	12, // 13: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
+	14, // 14: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
+	4,  // 15: kith.v1.Users.SetPassword:input_type -> kith.v1.SetUserPasswordRequest
+	6,  // 16: kith.v1.Users.SetMetadata:input_type -> kith.v1.SetUserMetadataRequest
+	16, // 17: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
+	18, // 18: kith.v1.ServerKeys.Create:input_type -> kith.v1.CreateKeyRequest
+	20, // 19: kith.v1.ServerKeys.Revoke:input_type -> kith.v1.RevokeKeyRequest
+	22, // 20: kith.v1.ServerKeys.List:input_type -> kith.v1.ListKeysRequest
+	1,  // 21: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
+	30, // 22: kith.v1.Users.List:output_type -> kith.v1.ListUsersResponse
+	3,  // 23: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
+	11, // 24: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
+	13, // 25: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
+	15, // 26: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
+	5,  // 27: kith.v1.Users.SetPassword:output_type -> kith.v1.SetUserPasswordResponse
+	7,  // 28: kith.v1.Users.SetMetadata:output_type -> kith.v1.SetUserMetadataResponse
+	17, // 29: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
+	19, // 30: kith.v1.ServerKeys.Create:output_type -> kith.v1.CreateKeyResponse
+	21, // 31: kith.v1.ServerKeys.Revoke:output_type -> kith.v1.RevokeKeyResponse
+	23, // 32: kith.v1.ServerKeys.List:output_type -> kith.v1.ListKeysResponse
+	21, // [21:33] is the sub-list for method output_type
+	9,  // [9:21] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_platform_backend_backend_proto_init() }
@@ -1515,8 +1588,10 @@ func file_actors_feature_platform_backend_backend_proto_init() {
 		return
 	}
 	file_actors_feature_platform_directory_directory_proto_init()
+	file_actors_feature_users_people_people_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
+	file_actors_feature_platform_backend_backend_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -1318,8 +1318,12 @@ type Conversation struct {
 	Bots            []uint64     `protobuf:"varint,47,rep,packed,name=bots,proto3" json:"bots,omitempty"`                                         // The user numbers of the bots that are current members.
 	ImportState     *ImportState `protobuf:"bytes,51,opt,name=import_state,json=importState,proto3" json:"import_state,omitempty"`                // Set if the conversation has received an import.
 	MaxMembers      uint32       `protobuf:"varint,93,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`                  // A group's own member limit. Zero means the policy's limit.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Whether the tenant created the group and has appointed no owner. Such a group stays open without members.
+	AppOwned bool `protobuf:"varint,52,opt,name=app_owned,json=appOwned,proto3" json:"app_owned,omitempty"`
+	// A keyed hash of the group's external ID. It outlives the details, so that a retired ID differs from a collision.
+	ExternalIdHash []byte `protobuf:"bytes,53,opt,name=external_id_hash,json=externalIdHash,proto3" json:"external_id_hash,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Conversation) Reset() {
@@ -1709,6 +1713,20 @@ func (x *Conversation) GetMaxMembers() uint32 {
 	return 0
 }
 
+func (x *Conversation) GetAppOwned() bool {
+	if x != nil {
+		return x.AppOwned
+	}
+	return false
+}
+
+func (x *Conversation) GetExternalIdHash() []byte {
+	if x != nil {
+		return x.ExternalIdHash
+	}
+	return nil
+}
+
 // ImportState describes a conversation's imported messages, which precede all its other messages.
 type ImportState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1797,10 +1815,18 @@ func (x *ImportState) GetAuthors() uint32 {
 // ChatDetails contains app-defined information about a group or room. Members can read it, but the web client
 // does not display it. In a request, an unset field keeps its value, and an empty string clears it.
 type ChatDetails struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Description   *string                `protobuf:"bytes,1,opt,name=description,proto3,oneof" json:"description,omitempty"`              // Up to 512 characters.
-	AvatarUrl     *string                `protobuf:"bytes,2,opt,name=avatar_url,json=avatarUrl,proto3,oneof" json:"avatar_url,omitempty"` // Up to 1,024 bytes. The server never fetches it.
-	Metadata      *string                `protobuf:"bytes,3,opt,name=metadata,proto3,oneof" json:"metadata,omitempty"`                    // Up to 8 KiB of text in any format, such as JSON.
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Description *string                `protobuf:"bytes,1,opt,name=description,proto3,oneof" json:"description,omitempty"`              // Up to 512 characters.
+	AvatarUrl   *string                `protobuf:"bytes,2,opt,name=avatar_url,json=avatarUrl,proto3,oneof" json:"avatar_url,omitempty"` // Up to 1,024 bytes. The server never fetches it.
+	// Up to 8 KiB of text in any format. JSON can be nested 32 levels deep. It comes with every item of the chat list, so
+	// keep it small.
+	Metadata *string `protobuf:"bytes,3,opt,name=metadata,proto3,oneof" json:"metadata,omitempty"`
+	// The group's ID in your app, such as "booking:1042": 1 to 128 bytes of printable UTF-8, without spaces. Only a
+	// server key can set it, and only in Groups.Create. It is case-sensitive, unique in the tenant, and never changes.
+	ExternalId *string `protobuf:"bytes,4,opt,name=external_id,json=externalId,proto3,oneof" json:"external_id,omitempty"`
+	// The kind of chat in your app, such as "booking" or "support": up to 64 bytes of printable UTF-8, without spaces.
+	// Only a server key can change it. Dialogs.List can filter and count by it.
+	CustomType    *string `protobuf:"bytes,5,opt,name=custom_type,json=customType,proto3,oneof" json:"custom_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1852,6 +1878,20 @@ func (x *ChatDetails) GetAvatarUrl() string {
 func (x *ChatDetails) GetMetadata() string {
 	if x != nil && x.Metadata != nil {
 		return *x.Metadata
+	}
+	return ""
+}
+
+func (x *ChatDetails) GetExternalId() string {
+	if x != nil && x.ExternalId != nil {
+		return *x.ExternalId
+	}
+	return ""
+}
+
+func (x *ChatDetails) GetCustomType() string {
+	if x != nil && x.CustomType != nil {
+		return *x.CustomType
 	}
 	return ""
 }
@@ -2332,7 +2372,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x9c\x10\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xef\x10\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2399,7 +2439,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x04bots\x18/ \x03(\x04B\x04\xb0\xb5\x18\x01R\x04bots\x12=\n" +
 	"\fimport_state\x183 \x01(\v2\x14.kith.v1.ImportStateB\x04\xb0\xb5\x18\x01R\vimportState\x12\x1f\n" +
 	"\vmax_members\x18] \x01(\rR\n" +
-	"maxMembers\"\x83\x01\n" +
+	"maxMembers\x12!\n" +
+	"\tapp_owned\x184 \x01(\bB\x04\xb0\xb5\x18\x01R\bappOwned\x12.\n" +
+	"\x10external_id_hash\x185 \x01(\fB\x04\xb0\xb5\x18\x01R\x0eexternalIdHash\"\x83\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2428,15 +2470,21 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12!\n" +
 	"\flocked_until\x18\x04 \x01(\x03R\vlockedUntil\x12\x1a\n" +
 	"\bimporter\x18\x05 \x01(\rR\bimporter\x12\x18\n" +
-	"\aauthors\x18\x06 \x01(\rR\aauthors\"\xe6\x01\n" +
+	"\aauthors\x18\x06 \x01(\rR\aauthors\"\xd8\x02\n" +
 	"\vChatDetails\x12%\n" +
 	"\vdescription\x18\x01 \x01(\tH\x00R\vdescription\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"avatar_url\x18\x02 \x01(\tH\x01R\tavatarUrl\x88\x01\x01\x12\x1f\n" +
-	"\bmetadata\x18\x03 \x01(\tH\x02R\bmetadata\x88\x01\x01:?\x9a\xb5\x18;\b\xf8\b\x1a0to keep an app’s details about a group or room0\x03@\x01X\x01B\x0e\n" +
+	"\bmetadata\x18\x03 \x01(\tH\x02R\bmetadata\x88\x01\x01\x12$\n" +
+	"\vexternal_id\x18\x04 \x01(\tH\x03R\n" +
+	"externalId\x88\x01\x01\x12*\n" +
+	"\vcustom_type\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04H\x04R\n" +
+	"customType\x88\x01\x01:?\x9a\xb5\x18;\b\xf8\b\x1a0to keep an app’s details about a group or room0\x03@\x01X\x01B\x0e\n" +
 	"\f_descriptionB\r\n" +
 	"\v_avatar_urlB\v\n" +
-	"\t_metadata\"\xd9\x01\n" +
+	"\t_metadataB\x0e\n" +
+	"\f_external_idB\x0e\n" +
+	"\f_custom_type\"\xd9\x01\n" +
 	"\vPermissions\x12!\n" +
 	"\x04send\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04send\x12%\n" +
 	"\x06invite\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x06invite\x12.\n" +

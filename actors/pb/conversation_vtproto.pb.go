@@ -331,6 +331,7 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.Roster = m.Roster
 	r.ImportState = m.ImportState.CloneVT()
 	r.MaxMembers = m.MaxMembers
+	r.AppOwned = m.AppOwned
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -362,6 +363,11 @@ func (m *Conversation) CloneVT() *Conversation {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
 		r.Bots = tmpContainer
+	}
+	if rhs := m.ExternalIdHash; rhs != nil {
+		tmpBytes := make([]byte, len(rhs))
+		copy(tmpBytes, rhs)
+		r.ExternalIdHash = tmpBytes
 	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -412,6 +418,14 @@ func (m *ChatDetails) CloneVT() *ChatDetails {
 	if rhs := m.Metadata; rhs != nil {
 		tmpVal := *rhs
 		r.Metadata = &tmpVal
+	}
+	if rhs := m.ExternalId; rhs != nil {
+		tmpVal := *rhs
+		r.ExternalId = &tmpVal
+	}
+	if rhs := m.CustomType; rhs != nil {
+		tmpVal := *rhs
+		r.CustomType = &tmpVal
 	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -1377,6 +1391,27 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xe0
 	}
+	if len(m.ExternalIdHash) > 0 {
+		i -= len(m.ExternalIdHash)
+		copy(dAtA[i:], m.ExternalIdHash)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ExternalIdHash)))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xaa
+	}
+	if m.AppOwned {
+		i--
+		if m.AppOwned {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xa0
+	}
 	if m.ImportState != nil {
 		size, err := m.ImportState.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -1917,6 +1952,20 @@ func (m *ChatDetails) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.CustomType != nil {
+		i -= len(*m.CustomType)
+		copy(dAtA[i:], *m.CustomType)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(*m.CustomType)))
+		i--
+		dAtA[i] = 0x2a
+	}
+	if m.ExternalId != nil {
+		i -= len(*m.ExternalId)
+		copy(dAtA[i:], *m.ExternalId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(*m.ExternalId)))
+		i--
+		dAtA[i] = 0x22
 	}
 	if m.Metadata != nil {
 		i -= len(*m.Metadata)
@@ -2728,6 +2777,13 @@ func (m *Conversation) SizeVT() (n int) {
 		l = m.ImportState.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.AppOwned {
+		n += 3
+	}
+	l = len(m.ExternalIdHash)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	if m.Deleted {
 		n += 3
 	}
@@ -2785,6 +2841,14 @@ func (m *ChatDetails) SizeVT() (n int) {
 	}
 	if m.Metadata != nil {
 		l = len(*m.Metadata)
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.ExternalId != nil {
+		l = len(*m.ExternalId)
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.CustomType != nil {
+		l = len(*m.CustomType)
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
@@ -6146,6 +6210,60 @@ func (m *Conversation) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 52:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AppOwned", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.AppOwned = bool(v != 0)
+		case 53:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ExternalIdHash", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.ExternalIdHash = append(m.ExternalIdHash[:0], dAtA[iNdEx:postIndex]...)
+			if m.ExternalIdHash == nil {
+				m.ExternalIdHash = []byte{}
+			}
+			iNdEx = postIndex
 		case 60:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Deleted", wireType)
@@ -6535,6 +6653,72 @@ func (m *ChatDetails) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			s := string(dAtA[iNdEx:postIndex])
 			m.Metadata = &s
+			iNdEx = postIndex
+		case 4:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ExternalId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			s := string(dAtA[iNdEx:postIndex])
+			m.ExternalId = &s
+			iNdEx = postIndex
+		case 5:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CustomType", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			s := string(dAtA[iNdEx:postIndex])
+			m.CustomType = &s
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

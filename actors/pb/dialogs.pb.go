@@ -37,7 +37,12 @@ type ListDialogsRequest struct {
 	// accepted. Overrides `archived`.
 	Requests bool `protobuf:"varint,7,opt,name=requests,proto3" json:"requests,omitempty"`
 	// Return only hidden dialogs, whether or not they are archived.
-	Hidden        bool `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	Hidden bool `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	// Return only dialogs with this `custom_type` in their ChatDetails. `totals` then counts only those. An empty string
+	// selects the dialogs without a type.
+	CustomType *string `protobuf:"bytes,9,opt,name=custom_type,json=customType,proto3,oneof" json:"custom_type,omitempty"`
+	// Include the unread totals of each custom type, for example for the badges of tabs. They ignore `custom_type`.
+	TotalsByType  bool `protobuf:"varint,10,opt,name=totals_by_type,json=totalsByType,proto3" json:"totals_by_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -128,6 +133,20 @@ func (x *ListDialogsRequest) GetHidden() bool {
 	return false
 }
 
+func (x *ListDialogsRequest) GetCustomType() string {
+	if x != nil && x.CustomType != nil {
+		return *x.CustomType
+	}
+	return ""
+}
+
+func (x *ListDialogsRequest) GetTotalsByType() bool {
+	if x != nil {
+		return x.TotalsByType
+	}
+	return false
+}
+
 // ListDialogsResponse may contain fewer dialogs than the limit, or none. Only an empty cursor
 // means that there are no more.
 type ListDialogsResponse struct {
@@ -140,7 +159,9 @@ type ListDialogsResponse struct {
 	People []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
 	// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
 	// Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
-	Partial       bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	// If `totals_by_type` was requested, the first 100 types that have anything unread, sorted by type.
+	TotalsByType  []*CustomTypeTotals `protobuf:"bytes,6,rep,name=totals_by_type,json=totalsByType,proto3" json:"totals_by_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +231,66 @@ func (x *ListDialogsResponse) GetPartial() bool {
 	return false
 }
 
+func (x *ListDialogsResponse) GetTotalsByType() []*CustomTypeTotals {
+	if x != nil {
+		return x.TotalsByType
+	}
+	return nil
+}
+
+// CustomTypeTotals contains the unread totals of the dialogs with one custom type.
+type CustomTypeTotals struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CustomType    string                 `protobuf:"bytes,1,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"` // Empty for the dialogs without a type.
+	Totals        *UnreadTotals          `protobuf:"bytes,2,opt,name=totals,proto3" json:"totals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CustomTypeTotals) Reset() {
+	*x = CustomTypeTotals{}
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CustomTypeTotals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CustomTypeTotals) ProtoMessage() {}
+
+func (x *CustomTypeTotals) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CustomTypeTotals.ProtoReflect.Descriptor instead.
+func (*CustomTypeTotals) Descriptor() ([]byte, []int) {
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CustomTypeTotals) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
+	}
+	return ""
+}
+
+func (x *CustomTypeTotals) GetTotals() *UnreadTotals {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
 type DialogItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -230,7 +311,7 @@ type DialogItem struct {
 
 func (x *DialogItem) Reset() {
 	*x = DialogItem{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +323,7 @@ func (x *DialogItem) String() string {
 func (*DialogItem) ProtoMessage() {}
 
 func (x *DialogItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +336,7 @@ func (x *DialogItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogItem.ProtoReflect.Descriptor instead.
 func (*DialogItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *DialogItem) GetConversationId() uint64 {
@@ -332,7 +413,7 @@ type UnreadTotals struct {
 
 func (x *UnreadTotals) Reset() {
 	*x = UnreadTotals{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +425,7 @@ func (x *UnreadTotals) String() string {
 func (*UnreadTotals) ProtoMessage() {}
 
 func (x *UnreadTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +438,7 @@ func (x *UnreadTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadTotals.ProtoReflect.Descriptor instead.
 func (*UnreadTotals) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UnreadTotals) GetUnread() uint64 {
@@ -417,7 +498,7 @@ type DialogSettings struct {
 
 func (x *DialogSettings) Reset() {
 	*x = DialogSettings{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +510,7 @@ func (x *DialogSettings) String() string {
 func (*DialogSettings) ProtoMessage() {}
 
 func (x *DialogSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +523,7 @@ func (x *DialogSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSettings.ProtoReflect.Descriptor instead.
 func (*DialogSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DialogSettings) GetPinned() uint32 {
@@ -500,7 +581,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +593,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +606,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Draft) GetText() string {
@@ -574,7 +655,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +667,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +680,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncRequest) GetToken() string {
@@ -653,7 +734,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +746,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +759,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncResponse) GetToken() string {
@@ -760,7 +841,7 @@ type SyncedDialog struct {
 
 func (x *SyncedDialog) Reset() {
 	*x = SyncedDialog{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +853,7 @@ func (x *SyncedDialog) String() string {
 func (*SyncedDialog) ProtoMessage() {}
 
 func (x *SyncedDialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +866,7 @@ func (x *SyncedDialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncedDialog.ProtoReflect.Descriptor instead.
 func (*SyncedDialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SyncedDialog) GetDialog() *DialogItem {
@@ -850,7 +931,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +943,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +956,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetPinnedRequest) GetRequestId() string {
@@ -907,7 +988,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +1000,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1013,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{11}
 }
 
 type SetMutedRequest struct {
@@ -946,7 +1027,7 @@ type SetMutedRequest struct {
 
 func (x *SetMutedRequest) Reset() {
 	*x = SetMutedRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +1039,7 @@ func (x *SetMutedRequest) String() string {
 func (*SetMutedRequest) ProtoMessage() {}
 
 func (x *SetMutedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +1052,7 @@ func (x *SetMutedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMutedRequest.ProtoReflect.Descriptor instead.
 func (*SetMutedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetMutedRequest) GetRequestId() string {
@@ -1003,7 +1084,7 @@ type SetMutedResponse struct {
 
 func (x *SetMutedResponse) Reset() {
 	*x = SetMutedResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1096,7 @@ func (x *SetMutedResponse) String() string {
 func (*SetMutedResponse) ProtoMessage() {}
 
 func (x *SetMutedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1109,7 @@ func (x *SetMutedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMutedResponse.ProtoReflect.Descriptor instead.
 func (*SetMutedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{13}
 }
 
 type SetArchivedRequest struct {
@@ -1042,7 +1123,7 @@ type SetArchivedRequest struct {
 
 func (x *SetArchivedRequest) Reset() {
 	*x = SetArchivedRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1135,7 @@ func (x *SetArchivedRequest) String() string {
 func (*SetArchivedRequest) ProtoMessage() {}
 
 func (x *SetArchivedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1148,7 @@ func (x *SetArchivedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetArchivedRequest.ProtoReflect.Descriptor instead.
 func (*SetArchivedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetArchivedRequest) GetRequestId() string {
@@ -1099,7 +1180,7 @@ type SetArchivedResponse struct {
 
 func (x *SetArchivedResponse) Reset() {
 	*x = SetArchivedResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1192,7 @@ func (x *SetArchivedResponse) String() string {
 func (*SetArchivedResponse) ProtoMessage() {}
 
 func (x *SetArchivedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1205,7 @@ func (x *SetArchivedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetArchivedResponse.ProtoReflect.Descriptor instead.
 func (*SetArchivedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{15}
 }
 
 type SetHiddenRequest struct {
@@ -1138,7 +1219,7 @@ type SetHiddenRequest struct {
 
 func (x *SetHiddenRequest) Reset() {
 	*x = SetHiddenRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1231,7 @@ func (x *SetHiddenRequest) String() string {
 func (*SetHiddenRequest) ProtoMessage() {}
 
 func (x *SetHiddenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1244,7 @@ func (x *SetHiddenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHiddenRequest.ProtoReflect.Descriptor instead.
 func (*SetHiddenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetHiddenRequest) GetRequestId() string {
@@ -1195,7 +1276,7 @@ type SetHiddenResponse struct {
 
 func (x *SetHiddenResponse) Reset() {
 	*x = SetHiddenResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1288,7 @@ func (x *SetHiddenResponse) String() string {
 func (*SetHiddenResponse) ProtoMessage() {}
 
 func (x *SetHiddenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1301,7 @@ func (x *SetHiddenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHiddenResponse.ProtoReflect.Descriptor instead.
 func (*SetHiddenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{17}
 }
 
 type SetDraftRequest struct {
@@ -1238,7 +1319,7 @@ type SetDraftRequest struct {
 
 func (x *SetDraftRequest) Reset() {
 	*x = SetDraftRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1331,7 @@ func (x *SetDraftRequest) String() string {
 func (*SetDraftRequest) ProtoMessage() {}
 
 func (x *SetDraftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1344,7 @@ func (x *SetDraftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDraftRequest.ProtoReflect.Descriptor instead.
 func (*SetDraftRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetDraftRequest) GetRequestId() string {
@@ -1316,7 +1397,7 @@ type SetDraftResponse struct {
 
 func (x *SetDraftResponse) Reset() {
 	*x = SetDraftResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1409,7 @@ func (x *SetDraftResponse) String() string {
 func (*SetDraftResponse) ProtoMessage() {}
 
 func (x *SetDraftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1422,7 @@ func (x *SetDraftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDraftResponse.ProtoReflect.Descriptor instead.
 func (*SetDraftResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{19}
 }
 
 type MarkUnreadRequest struct {
@@ -1355,7 +1436,7 @@ type MarkUnreadRequest struct {
 
 func (x *MarkUnreadRequest) Reset() {
 	*x = MarkUnreadRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1448,7 @@ func (x *MarkUnreadRequest) String() string {
 func (*MarkUnreadRequest) ProtoMessage() {}
 
 func (x *MarkUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1461,7 @@ func (x *MarkUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkUnreadRequest.ProtoReflect.Descriptor instead.
 func (*MarkUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MarkUnreadRequest) GetRequestId() string {
@@ -1412,7 +1493,7 @@ type MarkUnreadResponse struct {
 
 func (x *MarkUnreadResponse) Reset() {
 	*x = MarkUnreadResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1505,7 @@ func (x *MarkUnreadResponse) String() string {
 func (*MarkUnreadResponse) ProtoMessage() {}
 
 func (x *MarkUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1518,7 @@ func (x *MarkUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkUnreadResponse.ProtoReflect.Descriptor instead.
 func (*MarkUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{21}
 }
 
 // DialogJoinedRequest and DialogLeftRequest carry the seq of the join or leave event. The higher seq wins,
@@ -1455,7 +1536,7 @@ type DialogJoinedRequest struct {
 
 func (x *DialogJoinedRequest) Reset() {
 	*x = DialogJoinedRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1548,7 @@ func (x *DialogJoinedRequest) String() string {
 func (*DialogJoinedRequest) ProtoMessage() {}
 
 func (x *DialogJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1561,7 @@ func (x *DialogJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoinedRequest.ProtoReflect.Descriptor instead.
 func (*DialogJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DialogJoinedRequest) GetConversationId() uint64 {
@@ -1526,7 +1607,7 @@ type DialogJoinedResponse struct {
 
 func (x *DialogJoinedResponse) Reset() {
 	*x = DialogJoinedResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1619,7 @@ func (x *DialogJoinedResponse) String() string {
 func (*DialogJoinedResponse) ProtoMessage() {}
 
 func (x *DialogJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1632,7 @@ func (x *DialogJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoinedResponse.ProtoReflect.Descriptor instead.
 func (*DialogJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{23}
 }
 
 type DialogLeftRequest struct {
@@ -1565,7 +1646,7 @@ type DialogLeftRequest struct {
 
 func (x *DialogLeftRequest) Reset() {
 	*x = DialogLeftRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1658,7 @@ func (x *DialogLeftRequest) String() string {
 func (*DialogLeftRequest) ProtoMessage() {}
 
 func (x *DialogLeftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1671,7 @@ func (x *DialogLeftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeftRequest.ProtoReflect.Descriptor instead.
 func (*DialogLeftRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DialogLeftRequest) GetConversationId() uint64 {
@@ -1622,7 +1703,7 @@ type DialogLeftResponse struct {
 
 func (x *DialogLeftResponse) Reset() {
 	*x = DialogLeftResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1715,7 @@ func (x *DialogLeftResponse) String() string {
 func (*DialogLeftResponse) ProtoMessage() {}
 
 func (x *DialogLeftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1728,7 @@ func (x *DialogLeftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeftResponse.ProtoReflect.Descriptor instead.
 func (*DialogLeftResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{25}
 }
 
 // DialogSideChangedRequest carries the user's new side of a direct conversation.
@@ -1669,7 +1750,7 @@ type DialogSideChangedRequest struct {
 
 func (x *DialogSideChangedRequest) Reset() {
 	*x = DialogSideChangedRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1762,7 @@ func (x *DialogSideChangedRequest) String() string {
 func (*DialogSideChangedRequest) ProtoMessage() {}
 
 func (x *DialogSideChangedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1775,7 @@ func (x *DialogSideChangedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSideChangedRequest.ProtoReflect.Descriptor instead.
 func (*DialogSideChangedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DialogSideChangedRequest) GetConversationId() uint64 {
@@ -1775,7 +1856,7 @@ type DialogSideChangedResponse struct {
 
 func (x *DialogSideChangedResponse) Reset() {
 	*x = DialogSideChangedResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1787,7 +1868,7 @@ func (x *DialogSideChangedResponse) String() string {
 func (*DialogSideChangedResponse) ProtoMessage() {}
 
 func (x *DialogSideChangedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1800,7 +1881,7 @@ func (x *DialogSideChangedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSideChangedResponse.ProtoReflect.Descriptor instead.
 func (*DialogSideChangedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
 }
 
 type DialogPeerErasedRequest struct {
@@ -1812,7 +1893,7 @@ type DialogPeerErasedRequest struct {
 
 func (x *DialogPeerErasedRequest) Reset() {
 	*x = DialogPeerErasedRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1905,7 @@ func (x *DialogPeerErasedRequest) String() string {
 func (*DialogPeerErasedRequest) ProtoMessage() {}
 
 func (x *DialogPeerErasedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1918,7 @@ func (x *DialogPeerErasedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogPeerErasedRequest.ProtoReflect.Descriptor instead.
 func (*DialogPeerErasedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DialogPeerErasedRequest) GetConversationId() uint64 {
@@ -1855,7 +1936,7 @@ type DialogPeerErasedResponse struct {
 
 func (x *DialogPeerErasedResponse) Reset() {
 	*x = DialogPeerErasedResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +1948,7 @@ func (x *DialogPeerErasedResponse) String() string {
 func (*DialogPeerErasedResponse) ProtoMessage() {}
 
 func (x *DialogPeerErasedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +1961,7 @@ func (x *DialogPeerErasedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogPeerErasedResponse.ProtoReflect.Descriptor instead.
 func (*DialogPeerErasedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
 }
 
 type SyncHiddenRequest struct {
@@ -1895,7 +1976,7 @@ type SyncHiddenRequest struct {
 
 func (x *SyncHiddenRequest) Reset() {
 	*x = SyncHiddenRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +1988,7 @@ func (x *SyncHiddenRequest) String() string {
 func (*SyncHiddenRequest) ProtoMessage() {}
 
 func (x *SyncHiddenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2001,7 @@ func (x *SyncHiddenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncHiddenRequest.ProtoReflect.Descriptor instead.
 func (*SyncHiddenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SyncHiddenRequest) GetConversationId() uint64 {
@@ -1959,7 +2040,7 @@ type SyncHiddenResponse struct {
 
 func (x *SyncHiddenResponse) Reset() {
 	*x = SyncHiddenResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2052,7 @@ func (x *SyncHiddenResponse) String() string {
 func (*SyncHiddenResponse) ProtoMessage() {}
 
 func (x *SyncHiddenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2065,7 @@ func (x *SyncHiddenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncHiddenResponse.ProtoReflect.Descriptor instead.
 func (*SyncHiddenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{31}
 }
 
 type DialogMentionRequest struct {
@@ -1998,7 +2079,7 @@ type DialogMentionRequest struct {
 
 func (x *DialogMentionRequest) Reset() {
 	*x = DialogMentionRequest{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2010,7 +2091,7 @@ func (x *DialogMentionRequest) String() string {
 func (*DialogMentionRequest) ProtoMessage() {}
 
 func (x *DialogMentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2023,7 +2104,7 @@ func (x *DialogMentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogMentionRequest.ProtoReflect.Descriptor instead.
 func (*DialogMentionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DialogMentionRequest) GetConversationId() uint64 {
@@ -2055,7 +2136,7 @@ type DialogMentionResponse struct {
 
 func (x *DialogMentionResponse) Reset() {
 	*x = DialogMentionResponse{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2148,7 @@ func (x *DialogMentionResponse) String() string {
 func (*DialogMentionResponse) ProtoMessage() {}
 
 func (x *DialogMentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2161,7 @@ func (x *DialogMentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogMentionResponse.ProtoReflect.Descriptor instead.
 func (*DialogMentionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{33}
 }
 
 // DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
@@ -2097,7 +2178,7 @@ type DialogJoined struct {
 
 func (x *DialogJoined) Reset() {
 	*x = DialogJoined{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2190,7 @@ func (x *DialogJoined) String() string {
 func (*DialogJoined) ProtoMessage() {}
 
 func (x *DialogJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2203,7 @@ func (x *DialogJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoined.ProtoReflect.Descriptor instead.
 func (*DialogJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DialogJoined) GetConversationId() uint64 {
@@ -2163,7 +2244,7 @@ type DialogLeft struct {
 
 func (x *DialogLeft) Reset() {
 	*x = DialogLeft{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2256,7 @@ func (x *DialogLeft) String() string {
 func (*DialogLeft) ProtoMessage() {}
 
 func (x *DialogLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2269,7 @@ func (x *DialogLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeft.ProtoReflect.Descriptor instead.
 func (*DialogLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DialogLeft) GetConversationId() uint64 {
@@ -2210,7 +2291,7 @@ type MessagesHidden struct {
 
 func (x *MessagesHidden) Reset() {
 	*x = MessagesHidden{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2303,7 @@ func (x *MessagesHidden) String() string {
 func (*MessagesHidden) ProtoMessage() {}
 
 func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2316,7 @@ func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesHidden.ProtoReflect.Descriptor instead.
 func (*MessagesHidden) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MessagesHidden) GetConversationId() uint64 {
@@ -2270,7 +2351,7 @@ type DialogChanged struct {
 
 func (x *DialogChanged) Reset() {
 	*x = DialogChanged{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2363,7 @@ func (x *DialogChanged) String() string {
 func (*DialogChanged) ProtoMessage() {}
 
 func (x *DialogChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2376,7 @@ func (x *DialogChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogChanged.ProtoReflect.Descriptor instead.
 func (*DialogChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DialogChanged) GetConversationId() uint64 {
@@ -2317,7 +2398,7 @@ type Mentioned struct {
 
 func (x *Mentioned) Reset() {
 	*x = Mentioned{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2410,7 @@ func (x *Mentioned) String() string {
 func (*Mentioned) ProtoMessage() {}
 
 func (x *Mentioned) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2423,7 @@ func (x *Mentioned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentioned.ProtoReflect.Descriptor instead.
 func (*Mentioned) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Mentioned) GetConversationId() uint64 {
@@ -2379,7 +2460,7 @@ type Dialog struct {
 
 func (x *Dialog) Reset() {
 	*x = Dialog{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2472,7 @@ func (x *Dialog) String() string {
 func (*Dialog) ProtoMessage() {}
 
 func (x *Dialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2485,7 @@ func (x *Dialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialog.ProtoReflect.Descriptor instead.
 func (*Dialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Dialog) GetLeft() bool {
@@ -2488,7 +2569,7 @@ type DialogEntry struct {
 
 func (x *DialogEntry) Reset() {
 	*x = DialogEntry{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2581,7 @@ func (x *DialogEntry) String() string {
 func (*DialogEntry) ProtoMessage() {}
 
 func (x *DialogEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2594,7 @@ func (x *DialogEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogEntry.ProtoReflect.Descriptor instead.
 func (*DialogEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DialogEntry) GetRevision() uint64 {
@@ -2533,7 +2614,7 @@ type PinnedDialogs struct {
 
 func (x *PinnedDialogs) Reset() {
 	*x = PinnedDialogs{}
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2545,7 +2626,7 @@ func (x *PinnedDialogs) String() string {
 func (*PinnedDialogs) ProtoMessage() {}
 
 func (x *PinnedDialogs) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2639,7 @@ func (x *PinnedDialogs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinnedDialogs.ProtoReflect.Descriptor instead.
 func (*PinnedDialogs) Descriptor() ([]byte, []int) {
-	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PinnedDialogs) GetConversationIds() []uint64 {
@@ -2572,7 +2653,7 @@ var File_actors_feature_chats_dialogs_dialogs_proto protoreflect.FileDescriptor
 
 const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/chats/dialogs/dialogs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a(actors/feature/users/people/people.proto\x1a0actors/feature/messaging/receipts/receipts.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xe5\x01\n" +
+	"*actors/feature/chats/dialogs/dialogs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a(actors/feature/users/people/people.proto\x1a0actors/feature/messaging/receipts/receipts.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xc1\x02\n" +
 	"\x12ListDialogsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1a\n" +
@@ -2581,13 +2662,23 @@ const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"\x06totals\x18\x05 \x01(\bR\x06totals\x12\x16\n" +
 	"\x06people\x18\x06 \x01(\bR\x06people\x12\x1a\n" +
 	"\brequests\x18\a \x01(\bR\brequests\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xd2\x01\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hidden\x12$\n" +
+	"\vcustom_type\x18\t \x01(\tH\x00R\n" +
+	"customType\x88\x01\x01\x12$\n" +
+	"\x0etotals_by_type\x18\n" +
+	" \x01(\bR\ftotalsByTypeB\x0e\n" +
+	"\f_custom_type\"\x93\x02\n" +
 	"\x13ListDialogsResponse\x12-\n" +
 	"\adialogs\x18\x01 \x03(\v2\x13.kith.v1.DialogItemR\adialogs\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12-\n" +
 	"\x06totals\x18\x03 \x01(\v2\x15.kith.v1.UnreadTotalsR\x06totals\x12+\n" +
 	"\x06people\x18\x04 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12\x18\n" +
-	"\apartial\x18\x05 \x01(\bR\apartial\"\xa3\x02\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\x12?\n" +
+	"\x0etotals_by_type\x18\x06 \x03(\v2\x19.kith.v1.CustomTypeTotalsR\ftotalsByType\"b\n" +
+	"\x10CustomTypeTotals\x12\x1f\n" +
+	"\vcustom_type\x18\x01 \x01(\tR\n" +
+	"customType\x12-\n" +
+	"\x06totals\x18\x02 \x01(\v2\x15.kith.v1.UnreadTotalsR\x06totals\"\xa3\x02\n" +
 	"\n" +
 	"DialogItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -2796,108 +2887,111 @@ func file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP() []byte {
 	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescData
 }
 
-var file_actors_feature_chats_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_actors_feature_chats_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_chats_dialogs_dialogs_proto_goTypes = []any{
 	(*ListDialogsRequest)(nil),        // 0: kith.v1.ListDialogsRequest
 	(*ListDialogsResponse)(nil),       // 1: kith.v1.ListDialogsResponse
-	(*DialogItem)(nil),                // 2: kith.v1.DialogItem
-	(*UnreadTotals)(nil),              // 3: kith.v1.UnreadTotals
-	(*DialogSettings)(nil),            // 4: kith.v1.DialogSettings
-	(*Draft)(nil),                     // 5: kith.v1.Draft
-	(*SyncRequest)(nil),               // 6: kith.v1.SyncRequest
-	(*SyncResponse)(nil),              // 7: kith.v1.SyncResponse
-	(*SyncedDialog)(nil),              // 8: kith.v1.SyncedDialog
-	(*SetPinnedRequest)(nil),          // 9: kith.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),         // 10: kith.v1.SetPinnedResponse
-	(*SetMutedRequest)(nil),           // 11: kith.v1.SetMutedRequest
-	(*SetMutedResponse)(nil),          // 12: kith.v1.SetMutedResponse
-	(*SetArchivedRequest)(nil),        // 13: kith.v1.SetArchivedRequest
-	(*SetArchivedResponse)(nil),       // 14: kith.v1.SetArchivedResponse
-	(*SetHiddenRequest)(nil),          // 15: kith.v1.SetHiddenRequest
-	(*SetHiddenResponse)(nil),         // 16: kith.v1.SetHiddenResponse
-	(*SetDraftRequest)(nil),           // 17: kith.v1.SetDraftRequest
-	(*SetDraftResponse)(nil),          // 18: kith.v1.SetDraftResponse
-	(*MarkUnreadRequest)(nil),         // 19: kith.v1.MarkUnreadRequest
-	(*MarkUnreadResponse)(nil),        // 20: kith.v1.MarkUnreadResponse
-	(*DialogJoinedRequest)(nil),       // 21: kith.v1.DialogJoinedRequest
-	(*DialogJoinedResponse)(nil),      // 22: kith.v1.DialogJoinedResponse
-	(*DialogLeftRequest)(nil),         // 23: kith.v1.DialogLeftRequest
-	(*DialogLeftResponse)(nil),        // 24: kith.v1.DialogLeftResponse
-	(*DialogSideChangedRequest)(nil),  // 25: kith.v1.DialogSideChangedRequest
-	(*DialogSideChangedResponse)(nil), // 26: kith.v1.DialogSideChangedResponse
-	(*DialogPeerErasedRequest)(nil),   // 27: kith.v1.DialogPeerErasedRequest
-	(*DialogPeerErasedResponse)(nil),  // 28: kith.v1.DialogPeerErasedResponse
-	(*SyncHiddenRequest)(nil),         // 29: kith.v1.SyncHiddenRequest
-	(*SyncHiddenResponse)(nil),        // 30: kith.v1.SyncHiddenResponse
-	(*DialogMentionRequest)(nil),      // 31: kith.v1.DialogMentionRequest
-	(*DialogMentionResponse)(nil),     // 32: kith.v1.DialogMentionResponse
-	(*DialogJoined)(nil),              // 33: kith.v1.DialogJoined
-	(*DialogLeft)(nil),                // 34: kith.v1.DialogLeft
-	(*MessagesHidden)(nil),            // 35: kith.v1.MessagesHidden
-	(*DialogChanged)(nil),             // 36: kith.v1.DialogChanged
-	(*Mentioned)(nil),                 // 37: kith.v1.Mentioned
-	(*Dialog)(nil),                    // 38: kith.v1.Dialog
-	(*DialogEntry)(nil),               // 39: kith.v1.DialogEntry
-	(*PinnedDialogs)(nil),             // 40: kith.v1.PinnedDialogs
-	(*PersonItem)(nil),                // 41: kith.v1.PersonItem
-	(*DialogState)(nil),               // 42: kith.v1.DialogState
-	(*DialogInfo)(nil),                // 43: kith.v1.DialogInfo
-	(Side)(0),                         // 44: kith.v1.Side
-	(*TextEntity)(nil),                // 45: kith.v1.TextEntity
-	(*Event)(nil),                     // 46: kith.v1.Event
+	(*CustomTypeTotals)(nil),          // 2: kith.v1.CustomTypeTotals
+	(*DialogItem)(nil),                // 3: kith.v1.DialogItem
+	(*UnreadTotals)(nil),              // 4: kith.v1.UnreadTotals
+	(*DialogSettings)(nil),            // 5: kith.v1.DialogSettings
+	(*Draft)(nil),                     // 6: kith.v1.Draft
+	(*SyncRequest)(nil),               // 7: kith.v1.SyncRequest
+	(*SyncResponse)(nil),              // 8: kith.v1.SyncResponse
+	(*SyncedDialog)(nil),              // 9: kith.v1.SyncedDialog
+	(*SetPinnedRequest)(nil),          // 10: kith.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),         // 11: kith.v1.SetPinnedResponse
+	(*SetMutedRequest)(nil),           // 12: kith.v1.SetMutedRequest
+	(*SetMutedResponse)(nil),          // 13: kith.v1.SetMutedResponse
+	(*SetArchivedRequest)(nil),        // 14: kith.v1.SetArchivedRequest
+	(*SetArchivedResponse)(nil),       // 15: kith.v1.SetArchivedResponse
+	(*SetHiddenRequest)(nil),          // 16: kith.v1.SetHiddenRequest
+	(*SetHiddenResponse)(nil),         // 17: kith.v1.SetHiddenResponse
+	(*SetDraftRequest)(nil),           // 18: kith.v1.SetDraftRequest
+	(*SetDraftResponse)(nil),          // 19: kith.v1.SetDraftResponse
+	(*MarkUnreadRequest)(nil),         // 20: kith.v1.MarkUnreadRequest
+	(*MarkUnreadResponse)(nil),        // 21: kith.v1.MarkUnreadResponse
+	(*DialogJoinedRequest)(nil),       // 22: kith.v1.DialogJoinedRequest
+	(*DialogJoinedResponse)(nil),      // 23: kith.v1.DialogJoinedResponse
+	(*DialogLeftRequest)(nil),         // 24: kith.v1.DialogLeftRequest
+	(*DialogLeftResponse)(nil),        // 25: kith.v1.DialogLeftResponse
+	(*DialogSideChangedRequest)(nil),  // 26: kith.v1.DialogSideChangedRequest
+	(*DialogSideChangedResponse)(nil), // 27: kith.v1.DialogSideChangedResponse
+	(*DialogPeerErasedRequest)(nil),   // 28: kith.v1.DialogPeerErasedRequest
+	(*DialogPeerErasedResponse)(nil),  // 29: kith.v1.DialogPeerErasedResponse
+	(*SyncHiddenRequest)(nil),         // 30: kith.v1.SyncHiddenRequest
+	(*SyncHiddenResponse)(nil),        // 31: kith.v1.SyncHiddenResponse
+	(*DialogMentionRequest)(nil),      // 32: kith.v1.DialogMentionRequest
+	(*DialogMentionResponse)(nil),     // 33: kith.v1.DialogMentionResponse
+	(*DialogJoined)(nil),              // 34: kith.v1.DialogJoined
+	(*DialogLeft)(nil),                // 35: kith.v1.DialogLeft
+	(*MessagesHidden)(nil),            // 36: kith.v1.MessagesHidden
+	(*DialogChanged)(nil),             // 37: kith.v1.DialogChanged
+	(*Mentioned)(nil),                 // 38: kith.v1.Mentioned
+	(*Dialog)(nil),                    // 39: kith.v1.Dialog
+	(*DialogEntry)(nil),               // 40: kith.v1.DialogEntry
+	(*PinnedDialogs)(nil),             // 41: kith.v1.PinnedDialogs
+	(*PersonItem)(nil),                // 42: kith.v1.PersonItem
+	(*DialogState)(nil),               // 43: kith.v1.DialogState
+	(*DialogInfo)(nil),                // 44: kith.v1.DialogInfo
+	(Side)(0),                         // 45: kith.v1.Side
+	(*TextEntity)(nil),                // 46: kith.v1.TextEntity
+	(*Event)(nil),                     // 47: kith.v1.Event
 }
 var file_actors_feature_chats_dialogs_dialogs_proto_depIdxs = []int32{
-	2,  // 0: kith.v1.ListDialogsResponse.dialogs:type_name -> kith.v1.DialogItem
-	3,  // 1: kith.v1.ListDialogsResponse.totals:type_name -> kith.v1.UnreadTotals
-	41, // 2: kith.v1.ListDialogsResponse.people:type_name -> kith.v1.PersonItem
-	4,  // 3: kith.v1.DialogItem.settings:type_name -> kith.v1.DialogSettings
-	42, // 4: kith.v1.DialogItem.state:type_name -> kith.v1.DialogState
-	43, // 5: kith.v1.DialogItem.info:type_name -> kith.v1.DialogInfo
-	44, // 6: kith.v1.DialogItem.side:type_name -> kith.v1.Side
-	5,  // 7: kith.v1.DialogSettings.draft:type_name -> kith.v1.Draft
-	45, // 8: kith.v1.Draft.entities:type_name -> kith.v1.TextEntity
-	8,  // 9: kith.v1.SyncResponse.dialogs:type_name -> kith.v1.SyncedDialog
-	41, // 10: kith.v1.SyncResponse.people:type_name -> kith.v1.PersonItem
-	2,  // 11: kith.v1.SyncedDialog.dialog:type_name -> kith.v1.DialogItem
-	46, // 12: kith.v1.SyncedDialog.events:type_name -> kith.v1.Event
-	45, // 13: kith.v1.SetDraftRequest.entities:type_name -> kith.v1.TextEntity
-	44, // 14: kith.v1.DialogSideChangedRequest.side:type_name -> kith.v1.Side
-	44, // 15: kith.v1.DialogJoined.side:type_name -> kith.v1.Side
-	4,  // 16: kith.v1.Dialog.settings:type_name -> kith.v1.DialogSettings
-	44, // 17: kith.v1.Dialog.side:type_name -> kith.v1.Side
-	0,  // 18: kith.v1.Dialogs.List:input_type -> kith.v1.ListDialogsRequest
-	6,  // 19: kith.v1.Dialogs.Sync:input_type -> kith.v1.SyncRequest
-	9,  // 20: kith.v1.Dialogs.SetPinned:input_type -> kith.v1.SetPinnedRequest
-	11, // 21: kith.v1.Dialogs.SetMuted:input_type -> kith.v1.SetMutedRequest
-	13, // 22: kith.v1.Dialogs.SetArchived:input_type -> kith.v1.SetArchivedRequest
-	15, // 23: kith.v1.Dialogs.SetHidden:input_type -> kith.v1.SetHiddenRequest
-	17, // 24: kith.v1.Dialogs.SetDraft:input_type -> kith.v1.SetDraftRequest
-	19, // 25: kith.v1.Dialogs.MarkUnread:input_type -> kith.v1.MarkUnreadRequest
-	21, // 26: kith.v1.Dialogs.Joined:input_type -> kith.v1.DialogJoinedRequest
-	23, // 27: kith.v1.Dialogs.Left:input_type -> kith.v1.DialogLeftRequest
-	25, // 28: kith.v1.Dialogs.SideChanged:input_type -> kith.v1.DialogSideChangedRequest
-	27, // 29: kith.v1.Dialogs.PeerErased:input_type -> kith.v1.DialogPeerErasedRequest
-	29, // 30: kith.v1.Dialogs.SyncHidden:input_type -> kith.v1.SyncHiddenRequest
-	31, // 31: kith.v1.Dialogs.Mention:input_type -> kith.v1.DialogMentionRequest
-	1,  // 32: kith.v1.Dialogs.List:output_type -> kith.v1.ListDialogsResponse
-	7,  // 33: kith.v1.Dialogs.Sync:output_type -> kith.v1.SyncResponse
-	10, // 34: kith.v1.Dialogs.SetPinned:output_type -> kith.v1.SetPinnedResponse
-	12, // 35: kith.v1.Dialogs.SetMuted:output_type -> kith.v1.SetMutedResponse
-	14, // 36: kith.v1.Dialogs.SetArchived:output_type -> kith.v1.SetArchivedResponse
-	16, // 37: kith.v1.Dialogs.SetHidden:output_type -> kith.v1.SetHiddenResponse
-	18, // 38: kith.v1.Dialogs.SetDraft:output_type -> kith.v1.SetDraftResponse
-	20, // 39: kith.v1.Dialogs.MarkUnread:output_type -> kith.v1.MarkUnreadResponse
-	22, // 40: kith.v1.Dialogs.Joined:output_type -> kith.v1.DialogJoinedResponse
-	24, // 41: kith.v1.Dialogs.Left:output_type -> kith.v1.DialogLeftResponse
-	26, // 42: kith.v1.Dialogs.SideChanged:output_type -> kith.v1.DialogSideChangedResponse
-	28, // 43: kith.v1.Dialogs.PeerErased:output_type -> kith.v1.DialogPeerErasedResponse
-	30, // 44: kith.v1.Dialogs.SyncHidden:output_type -> kith.v1.SyncHiddenResponse
-	32, // 45: kith.v1.Dialogs.Mention:output_type -> kith.v1.DialogMentionResponse
-	32, // [32:46] is the sub-list for method output_type
-	18, // [18:32] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	3,  // 0: kith.v1.ListDialogsResponse.dialogs:type_name -> kith.v1.DialogItem
+	4,  // 1: kith.v1.ListDialogsResponse.totals:type_name -> kith.v1.UnreadTotals
+	42, // 2: kith.v1.ListDialogsResponse.people:type_name -> kith.v1.PersonItem
+	2,  // 3: kith.v1.ListDialogsResponse.totals_by_type:type_name -> kith.v1.CustomTypeTotals
+	4,  // 4: kith.v1.CustomTypeTotals.totals:type_name -> kith.v1.UnreadTotals
+	5,  // 5: kith.v1.DialogItem.settings:type_name -> kith.v1.DialogSettings
+	43, // 6: kith.v1.DialogItem.state:type_name -> kith.v1.DialogState
+	44, // 7: kith.v1.DialogItem.info:type_name -> kith.v1.DialogInfo
+	45, // 8: kith.v1.DialogItem.side:type_name -> kith.v1.Side
+	6,  // 9: kith.v1.DialogSettings.draft:type_name -> kith.v1.Draft
+	46, // 10: kith.v1.Draft.entities:type_name -> kith.v1.TextEntity
+	9,  // 11: kith.v1.SyncResponse.dialogs:type_name -> kith.v1.SyncedDialog
+	42, // 12: kith.v1.SyncResponse.people:type_name -> kith.v1.PersonItem
+	3,  // 13: kith.v1.SyncedDialog.dialog:type_name -> kith.v1.DialogItem
+	47, // 14: kith.v1.SyncedDialog.events:type_name -> kith.v1.Event
+	46, // 15: kith.v1.SetDraftRequest.entities:type_name -> kith.v1.TextEntity
+	45, // 16: kith.v1.DialogSideChangedRequest.side:type_name -> kith.v1.Side
+	45, // 17: kith.v1.DialogJoined.side:type_name -> kith.v1.Side
+	5,  // 18: kith.v1.Dialog.settings:type_name -> kith.v1.DialogSettings
+	45, // 19: kith.v1.Dialog.side:type_name -> kith.v1.Side
+	0,  // 20: kith.v1.Dialogs.List:input_type -> kith.v1.ListDialogsRequest
+	7,  // 21: kith.v1.Dialogs.Sync:input_type -> kith.v1.SyncRequest
+	10, // 22: kith.v1.Dialogs.SetPinned:input_type -> kith.v1.SetPinnedRequest
+	12, // 23: kith.v1.Dialogs.SetMuted:input_type -> kith.v1.SetMutedRequest
+	14, // 24: kith.v1.Dialogs.SetArchived:input_type -> kith.v1.SetArchivedRequest
+	16, // 25: kith.v1.Dialogs.SetHidden:input_type -> kith.v1.SetHiddenRequest
+	18, // 26: kith.v1.Dialogs.SetDraft:input_type -> kith.v1.SetDraftRequest
+	20, // 27: kith.v1.Dialogs.MarkUnread:input_type -> kith.v1.MarkUnreadRequest
+	22, // 28: kith.v1.Dialogs.Joined:input_type -> kith.v1.DialogJoinedRequest
+	24, // 29: kith.v1.Dialogs.Left:input_type -> kith.v1.DialogLeftRequest
+	26, // 30: kith.v1.Dialogs.SideChanged:input_type -> kith.v1.DialogSideChangedRequest
+	28, // 31: kith.v1.Dialogs.PeerErased:input_type -> kith.v1.DialogPeerErasedRequest
+	30, // 32: kith.v1.Dialogs.SyncHidden:input_type -> kith.v1.SyncHiddenRequest
+	32, // 33: kith.v1.Dialogs.Mention:input_type -> kith.v1.DialogMentionRequest
+	1,  // 34: kith.v1.Dialogs.List:output_type -> kith.v1.ListDialogsResponse
+	8,  // 35: kith.v1.Dialogs.Sync:output_type -> kith.v1.SyncResponse
+	11, // 36: kith.v1.Dialogs.SetPinned:output_type -> kith.v1.SetPinnedResponse
+	13, // 37: kith.v1.Dialogs.SetMuted:output_type -> kith.v1.SetMutedResponse
+	15, // 38: kith.v1.Dialogs.SetArchived:output_type -> kith.v1.SetArchivedResponse
+	17, // 39: kith.v1.Dialogs.SetHidden:output_type -> kith.v1.SetHiddenResponse
+	19, // 40: kith.v1.Dialogs.SetDraft:output_type -> kith.v1.SetDraftResponse
+	21, // 41: kith.v1.Dialogs.MarkUnread:output_type -> kith.v1.MarkUnreadResponse
+	23, // 42: kith.v1.Dialogs.Joined:output_type -> kith.v1.DialogJoinedResponse
+	25, // 43: kith.v1.Dialogs.Left:output_type -> kith.v1.DialogLeftResponse
+	27, // 44: kith.v1.Dialogs.SideChanged:output_type -> kith.v1.DialogSideChangedResponse
+	29, // 45: kith.v1.Dialogs.PeerErased:output_type -> kith.v1.DialogPeerErasedResponse
+	31, // 46: kith.v1.Dialogs.SyncHidden:output_type -> kith.v1.SyncHiddenResponse
+	33, // 47: kith.v1.Dialogs.Mention:output_type -> kith.v1.DialogMentionResponse
+	34, // [34:48] is the sub-list for method output_type
+	20, // [20:34] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_chats_dialogs_dialogs_proto_init() }
@@ -2911,13 +3005,14 @@ func file_actors_feature_chats_dialogs_dialogs_proto_init() {
 	file_actors_feature_messaging_receipts_receipts_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
+	file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_dialogs_dialogs_proto_rawDesc), len(file_actors_feature_chats_dialogs_dialogs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -485,8 +485,10 @@ type ListedConversation struct {
 	Type           Conversation_Type      `protobuf:"varint,2,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
 	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	OwnerId        string                 `protobuf:"bytes,4,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`
-	Members        uint32                 `protobuf:"varint,5,opt,name=members,proto3" json:"members,omitempty"`                      // For a room, the current number of occupants.
-	CreatedAt      int64                  `protobuf:"varint,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
+	Members        uint32                 `protobuf:"varint,5,opt,name=members,proto3" json:"members,omitempty"`                        // For a room, the current number of occupants.
+	CreatedAt      int64                  `protobuf:"varint,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`   // Unix milliseconds.
+	ExternalId     string                 `protobuf:"bytes,7,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"` // As in ChatDetails.
+	CustomType     string                 `protobuf:"bytes,8,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"` // As in ChatDetails.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -561,6 +563,20 @@ func (x *ListedConversation) GetCreatedAt() int64 {
 		return x.CreatedAt
 	}
 	return 0
+}
+
+func (x *ListedConversation) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *ListedConversation) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
+	}
+	return ""
 }
 
 type DirectoryCountsRequest struct {
@@ -1481,7 +1497,7 @@ const file_actors_feature_platform_directory_directory_proto_rawDesc = "" +
 	"\x11ListRoomsResponse\x121\n" +
 	"\x05rooms\x18\x01 \x03(\v2\x1b.kith.v1.ListedConversationR\x05rooms\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\rR\x05total\"\xd5\x01\n" +
+	"\x05total\x18\x03 \x01(\rR\x05total\"\x97\x02\n" +
 	"\x12ListedConversation\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1489,7 +1505,11 @@ const file_actors_feature_platform_directory_directory_proto_rawDesc = "" +
 	"\bowner_id\x18\x04 \x01(\tR\aownerId\x12\x18\n" +
 	"\amembers\x18\x05 \x01(\rR\amembers\x12\x1d\n" +
 	"\n" +
-	"created_at\x18\x06 \x01(\x03R\tcreatedAt\"\x18\n" +
+	"created_at\x18\x06 \x01(\x03R\tcreatedAt\x12\x1f\n" +
+	"\vexternal_id\x18\a \x01(\tR\n" +
+	"externalId\x12\x1f\n" +
+	"\vcustom_type\x18\b \x01(\tR\n" +
+	"customType\"\x18\n" +
 	"\x16DirectoryCountsRequest\"]\n" +
 	"\x17DirectoryCountsResponse\x12\x14\n" +
 	"\x05users\x18\x01 \x01(\rR\x05users\x12\x16\n" +

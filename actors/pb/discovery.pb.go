@@ -2717,15 +2717,15 @@ const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
 	"interested\x18\x05 \x01(\bR\n" +
-	"interested:\x9b\x01\x9a\xb5\x18\x96\x01\b\xcb\x03\x1aBto base your recommendations on what did and didn’t interest you*\x0eposts/feedback0\x01@\x01J\x02\x06\x06R\fconversationR\x04itemX\x01b\x1brecommendation_feedback_ttlr\x02at2\xd7\x0e\n" +
+	"interested:\x9b\x01\x9a\xb5\x18\x96\x01\b\xcb\x03\x1aBto base your recommendations on what did and didn’t interest you*\x0eposts/feedback0\x01@\x01J\x02\x06\x06R\fconversationR\x04itemX\x01b\x1brecommendation_feedback_ttlr\x02at2\xdb\x0e\n" +
 	"\tDiscovery\x12O\n" +
 	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12V\n" +
 	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12q\n" +
 	"\vSetFeedback\x12).kith.v1.SetRecommendationFeedbackRequest\x1a*.kith.v1.SetRecommendationFeedbackResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12y\n" +
 	"\fListFeedback\x12*.kith.v1.ListRecommendationFeedbackRequest\x1a+.kith.v1.ListRecommendationFeedbackResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\xb0\x01\x01\x12|\n" +
 	"\rClearFeedback\x12+.kith.v1.ClearRecommendationFeedbackRequest\x1a,.kith.v1.ClearRecommendationFeedbackResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\xe0\x01\x01\x12_\n" +
-	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12`\n" +
-	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\x16\x8a\xb5\x18\x12\b\x010\x01@\x01\x88\x01\x01\xc8\x01\x01\xe0\x01\x01\x98\x02\x01\x12U\n" +
+	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12d\n" +
+	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\x1a\x8a\xb5\x18\x16\b\x010\x01@\x01\x88\x01\x01\xc8\x01\x01\xe0\x01\x01\x98\x02\x01\xc2\x02\x01\x04\x12U\n" +
 	"\aGetPage\x12\x1d.kith.v1.GetListedPageRequest\x1a\x1e.kith.v1.GetListedPageResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12V\n" +
 	"\aCollect\x12!.kith.v1.CollectDiscoveredRequest\x1a\x19.kith.v1.DiscoverResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12R\n" +
 	"\x04Pick\x12\x1f.kith.v1.PickRecommendedRequest\x1a\x1a.kith.v1.RecommendResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12p\n" +

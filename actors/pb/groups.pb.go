@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// CreateGroupRequest requires a `request_id`, from which the group's ID is derived.
+// CreateGroupRequest requires a `request_id` or `details.external_id`, from which the group's ID is derived.
 type CreateGroupRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	RequestId    string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -36,10 +36,12 @@ type CreateGroupRequest struct {
 	JoinRule      JoinRule `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is INVITED.
 	// Encrypts messages end to end. It cannot be changed later. An encrypted group has at most 100 members,
 	// hides earlier messages from new members, and cannot be public.
-	Encrypted     bool         `protobuf:"varint,8,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
-	Details       *ChatDetails `protobuf:"bytes,9,opt,name=details,proto3" json:"details,omitempty"`
-	MaxMembers    uint32       `protobuf:"varint,10,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`    // The member limit, including the owner. Zero means `max_group_members`.
-	AddDirectly   bool         `protobuf:"varint,11,opt,name=add_directly,json=addDirectly,proto3" json:"add_directly,omitempty"` // Adds `user_ids` by the rules of Add instead of Invite. Requires a server key.
+	Encrypted  bool         `protobuf:"varint,8,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
+	Details    *ChatDetails `protobuf:"bytes,9,opt,name=details,proto3" json:"details,omitempty"`
+	MaxMembers uint32       `protobuf:"varint,10,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"` // The member limit, including the owner. Zero means `max_group_members`.
+	// Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. It is implied for the tenant, and if
+	// `users_change_members` is off.
+	AddDirectly   bool `protobuf:"varint,11,opt,name=add_directly,json=addDirectly,proto3" json:"add_directly,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -164,8 +166,11 @@ type CreateGroupResponse struct {
 	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // See InviteResponse for `user_ids`, `refused` and `invited`.
 	Refused        []string               `protobuf:"bytes,3,rep,name=refused,proto3" json:"refused,omitempty"`
 	Invited        []string               `protobuf:"bytes,4,rep,name=invited,proto3" json:"invited,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// With `details.external_id`: whether this call created the group. A retry with the same `request_id` gets the first
+	// call's answer.
+	Created       bool `protobuf:"varint,5,opt,name=created,proto3" json:"created,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateGroupResponse) Reset() {
@@ -226,6 +231,13 @@ func (x *CreateGroupResponse) GetInvited() []string {
 	return nil
 }
 
+func (x *CreateGroupResponse) GetCreated() bool {
+	if x != nil {
+		return x.Created
+	}
+	return false
+}
+
 type PreviewInviteLinkRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -281,7 +293,8 @@ func (x *PreviewInviteLinkRequest) GetLink() string {
 type GetGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // An invite link token, which lets a non-member preview the conversation.
+	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`                               // An invite link token, which lets a non-member preview the conversation.
+	ExternalId     string                 `protobuf:"bytes,3,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"` // Replaces `conversation_id`. Requires a server key. See ChatDetails.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -330,6 +343,13 @@ func (x *GetGroupRequest) GetLink() string {
 	return ""
 }
 
+func (x *GetGroupRequest) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
 // GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
 // photo, announcement, member count and the fields about joining.
 type GetGroupResponse struct {
@@ -370,7 +390,7 @@ type GetGroupResponse struct {
 	Details         *ChatDetails `protobuf:"bytes,32,opt,name=details,proto3" json:"details,omitempty"`
 	MaxMembers      uint32       `protobuf:"varint,33,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"` // The group's own member limit, or zero. The tenant gets the effective limit.
 	Imported        bool         `protobuf:"varint,50,opt,name=imported,proto3" json:"imported,omitempty"`                       // Whether the chat has received an import. See Imports.Authors.
-	OwnerId         string       `protobuf:"bytes,34,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`           // Set only for the tenant. Users find the owner with Members.
+	OwnerId         string       `protobuf:"bytes,34,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`           // Set only for the tenant, if there is an owner. Users find the owner with Members.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1651,6 +1671,8 @@ type JoinedGroup struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	ExternalId     string                 `protobuf:"bytes,3,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"` // As in ChatDetails.
+	CustomType     string                 `protobuf:"bytes,4,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"` // As in ChatDetails.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1695,6 +1717,20 @@ func (x *JoinedGroup) GetConversationId() uint64 {
 func (x *JoinedGroup) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *JoinedGroup) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *JoinedGroup) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
 	}
 	return ""
 }
@@ -2178,8 +2214,9 @@ func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
 type MayAddRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"`         // Whether the two users share a conversation in which they can see each other.
-	OwnerId       string                 `protobuf:"bytes,3,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"` // The conversation's owner. If set, the rules of Add apply instead of those of Invite.
+	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"`             // Whether the two users share a conversation in which they can see each other.
+	OwnerId       string                 `protobuf:"bytes,3,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`     // The conversation's owner. If set, the rules of Add apply instead of those of Invite.
+	AppOwned      bool                   `protobuf:"varint,4,opt,name=app_owned,json=appOwned,proto3" json:"app_owned,omitempty"` // As in Conversation. If set, the user only has to exist.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2233,6 +2270,13 @@ func (x *MayAddRequest) GetOwnerId() string {
 		return x.OwnerId
 	}
 	return ""
+}
+
+func (x *MayAddRequest) GetAppOwned() bool {
+	if x != nil {
+		return x.AppOwned
+	}
+	return false
 }
 
 type MayAddResponse struct {
@@ -4544,8 +4588,8 @@ func (x *RoleChanged) GetRole() Role {
 	return Role_ROLE_UNSPECIFIED
 }
 
-// GroupChanged is sent to members when the name, announcement or settings change. It contains all current
-// values.
+// GroupChanged is sent to members when the name, announcement, details or settings change. It contains all
+// current values.
 type GroupChanged struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Name            string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -5225,34 +5269,37 @@ var File_actors_feature_chats_groups_groups_proto protoreflect.FileDescriptor
 
 const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/chats/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a1actors/feature/chats/directs/personal_links.proto\x1a1actors/feature/platform/directory/directory.proto\x1a,actors/feature/chats/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xd5\x03\n" +
+	"(actors/feature/chats/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a1actors/feature/chats/directs/personal_links.proto\x1a1actors/feature/platform/directory/directory.proto\x1a,actors/feature/chats/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xdf\x03\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
 	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12\x1a\n" +
 	"\x05photo\x18\x1e \x01(\tB\x04\xb8\xb5\x18\x04R\x05photo\x12(\n" +
-	"\fannouncement\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\fannouncement\x12\x19\n" +
-	"\buser_ids\x18\x04 \x03(\tR\auserIds\x126\n" +
+	"\fannouncement\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\fannouncement\x12\x1f\n" +
+	"\buser_ids\x18\x04 \x03(\tB\x04\xe0\xb5\x18\x03R\auserIds\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bR\rhistoryHidden\x12.\n" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x1c\n" +
-	"\tencrypted\x18\b \x01(\bR\tencrypted\x124\n" +
-	"\adetails\x18\t \x01(\v2\x14.kith.v1.ChatDetailsB\x04\xb8\xb5\x18\x01R\adetails\x12\x1f\n" +
+	"\tencrypted\x18\b \x01(\bR\tencrypted\x128\n" +
+	"\adetails\x18\t \x01(\v2\x14.kith.v1.ChatDetailsB\b\xb8\xb5\x18\x01\xe0\xb5\x18\x04R\adetails\x12\x1f\n" +
 	"\vmax_members\x18\n" +
 	" \x01(\rR\n" +
 	"maxMembers\x12!\n" +
-	"\fadd_directly\x18\v \x01(\bR\vaddDirectly\"\x8d\x01\n" +
+	"\fadd_directly\x18\v \x01(\bR\vaddDirectly\"\xa7\x01\n" +
 	"\x13CreateGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x03 \x03(\tR\arefused\x12\x18\n" +
-	"\ainvited\x18\x04 \x03(\tR\ainvited\"W\n" +
+	"\ainvited\x18\x04 \x03(\tR\ainvited\x12\x18\n" +
+	"\acreated\x18\x05 \x01(\bR\acreated\"W\n" +
 	"\x18PreviewInviteLinkRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"N\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"o\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xd5\b\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\x12\x1f\n" +
+	"\vexternal_id\x18\x03 \x01(\tR\n" +
+	"externalId\"\xd5\b\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -5363,10 +5410,14 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"\\\n" +
 	"\x14JoinedGroupsResponse\x12,\n" +
 	"\x06groups\x18\x01 \x03(\v2\x14.kith.v1.JoinedGroupR\x06groups\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"J\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x8c\x01\n" +
 	"\vJoinedGroup\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\x8a\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
+	"\vexternal_id\x18\x03 \x01(\tR\n" +
+	"externalId\x12\x1f\n" +
+	"\vcustom_type\x18\x04 \x01(\tR\n" +
+	"customType\"\x8a\x01\n" +
 	"\x10InviteAllRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -5392,13 +5443,14 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x1b\n" +
-	"\x19DeclineInvitationResponse\"c\n" +
+	"\x19DeclineInvitationResponse\"\x80\x01\n" +
 	"\rMayAddRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
 	"acquainted\x18\x02 \x01(\bR\n" +
 	"acquainted\x12\x19\n" +
-	"\bowner_id\x18\x03 \x01(\tR\aownerId\"\"\n" +
+	"\bowner_id\x18\x03 \x01(\tR\aownerId\x12\x1b\n" +
+	"\tapp_owned\x18\x04 \x01(\bR\bappOwned\"\"\n" +
 	"\x0eMayAddResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"R\n" +
 	"\x0eInvitedRequest\x12'\n" +
@@ -5457,20 +5509,20 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x11\n" +
-	"\x0fSetRoleResponse\"\xf4\x04\n" +
+	"\x0fSetRoleResponse\"\x84\x05\n" +
 	"\x12ChangeGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1d\n" +
-	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12\x1f\n" +
-	"\x05photo\x18\x1e \x01(\tB\x04\xb8\xb5\x18\x04H\x01R\x05photo\x88\x01\x01\x12-\n" +
-	"\fannouncement\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x02R\fannouncement\x88\x01\x01\x126\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12!\n" +
+	"\x04name\x18\x03 \x01(\tB\b\xb8\xb5\x18\x01\xe0\xb5\x18\x04H\x00R\x04name\x88\x01\x01\x12#\n" +
+	"\x05photo\x18\x1e \x01(\tB\b\xb8\xb5\x18\x04\xe0\xb5\x18\x04H\x01R\x05photo\x88\x01\x01\x121\n" +
+	"\fannouncement\x18\x04 \x01(\tB\b\xb8\xb5\x18\x01\xe0\xb5\x18\x04H\x02R\fannouncement\x88\x01\x01\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12*\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bH\x03R\rhistoryHidden\x88\x01\x01\x12.\n" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12)\n" +
 	"\x10withhold_nothing\x18\b \x01(\bR\x0fwithholdNothing\x12/\n" +
-	"\x11slow_mode_seconds\x18\x1f \x01(\rH\x04R\x0fslowModeSeconds\x88\x01\x01\x124\n" +
-	"\adetails\x18  \x01(\v2\x14.kith.v1.ChatDetailsB\x04\xb8\xb5\x18\x01R\adetails\x12$\n" +
+	"\x11slow_mode_seconds\x18\x1f \x01(\rH\x04R\x0fslowModeSeconds\x88\x01\x01\x128\n" +
+	"\adetails\x18  \x01(\v2\x14.kith.v1.ChatDetailsB\b\xb8\xb5\x18\x01\xe0\xb5\x18\x04R\adetails\x12$\n" +
 	"\vmax_members\x18! \x01(\rH\x05R\n" +
 	"maxMembers\x88\x01\x01B\a\n" +
 	"\x05_nameB\b\n" +
@@ -5585,54 +5637,54 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x8d0\n" +
-	"\x06Groups\x12R\n" +
-	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12P\n" +
-	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12Z\n" +
-	"\x03Get\x12\x18.kith.v1.GetGroupRequest\x1a\x19.kith.v1.GetGroupResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12f\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x801\n" +
+	"\x06Groups\x12m\n" +
+	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"(\x8a\xb5\x18$\b\x02\x18\x01@\x01p\x05\x98\x02\x01\xca\x02\x13details.external_id\xd0\x02\x02\x12P\n" +
+	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12h\n" +
+	"\x03Get\x12\x18.kith.v1.GetGroupRequest\x1a\x19.kith.v1.GetGroupResponse\",\x8a\xb5\x18%\b\x02\x12\x0fconversation_id@\x01p\x05\xca\x02\vexternal_id\x90\x02\x01\x12f\n" +
 	"\aMembers\x12\x1c.kith.v1.GroupMembersRequest\x1a\x1d.kith.v1.GroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12g\n" +
-	"\bActivity\x12\x1d.kith.v1.GroupActivityRequest\x1a\x1e.kith.v1.GroupActivityResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12W\n" +
-	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12g\n" +
+	"\bActivity\x12\x1d.kith.v1.GroupActivityRequest\x1a\x1e.kith.v1.GroupActivityResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +
+	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\xc2\x02\x01\x03\x12g\n" +
 	"\x03Add\x12\x1f.kith.v1.AddGroupMembersRequest\x1a .kith.v1.AddGroupMembersResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12_\n" +
-	"\x06Joined\x12\x1c.kith.v1.JoinedGroupsRequest\x1a\x1d.kith.v1.JoinedGroupsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12`\n" +
-	"\tInviteAll\x12\x19.kith.v1.InviteAllRequest\x1a\x1a.kith.v1.InviteAllResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12N\n" +
-	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12I\n" +
+	"\x06Joined\x12\x1c.kith.v1.JoinedGroupsRequest\x1a\x1d.kith.v1.JoinedGroupsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12d\n" +
+	"\tInviteAll\x12\x19.kith.v1.InviteAllRequest\x1a\x1a.kith.v1.InviteAllResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\xc2\x02\x01\x03\x12R\n" +
+	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id@\x01\xc2\x02\x01\x03\x12I\n" +
 	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x0fVoidInvitations\x12\x1f.kith.v1.VoidInvitationsRequest\x1a .kith.v1.VoidInvitationsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
 	"\vInvitations\x12\x1b.kith.v1.InvitationsRequest\x1a\x1c.kith.v1.InvitationsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12m\n" +
-	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12V\n" +
-	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12[\n" +
-	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12S\n" +
-	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12U\n" +
-	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12^\n" +
-	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12h\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x98\x02\x02\x12\x82\x01\n" +
-	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\".\x8a\xb5\x18*\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\xe0\x01\x01\x98\x02\x02\x12a\n" +
+	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Z\n" +
+	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\xc2\x02\x01\x03\x12_\n" +
+	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\xc2\x02\x01\x03\x12S\n" +
+	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12Y\n" +
+	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xc2\x02\x01\x03\x12b\n" +
+	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\xc2\x02\x01\x03\x12h\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x98\x02\x02\x12\x86\x01\n" +
+	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\"2\x8a\xb5\x18.\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\xe0\x01\x01\x98\x02\x02\xc2\x02\x01\x04\x12a\n" +
 	"\fUsernameLost\x12!.kith.v1.GroupUsernameLostRequest\x1a\".kith.v1.GroupUsernameLostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12w\n" +
-	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"6\x8a\xb5\x182\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\x13conversation.delete\xe0\x01\x01\x12o\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12{\n" +
+	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\":\x8a\xb5\x186\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\x13conversation.delete\xe0\x01\x01\xc2\x02\x01\x03\x12o\n" +
 	"\n" +
-	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12q\n" +
+	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12v\n" +
 	"\n" +
-	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\xe0\x01\x01\x12s\n" +
+	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x0fconversation_id@\x01p\x05\xe0\x01\x01\xc2\x02\x02\x03\x04\x12x\n" +
 	"\n" +
-	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12s\n" +
+	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\"%\x8a\xb5\x18!\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\xc2\x02\x02\x03\x04\x12w\n" +
 	"\n" +
-	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12j\n" +
-	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12k\n" +
-	"\bSetTitle\x12\x1e.kith.v1.SetMemberTitleRequest\x1a\x1f.kith.v1.SetMemberTitleResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\x12z\n" +
-	"\rSetAttributes\x12#.kith.v1.SetMemberAttributesRequest\x1a$.kith.v1.SetMemberAttributesResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\x12m\n" +
+	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\xc2\x02\x01\x03\x12n\n" +
+	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\xc2\x02\x01\x03\x12o\n" +
+	"\bSetTitle\x12\x1e.kith.v1.SetMemberTitleRequest\x1a\x1f.kith.v1.SetMemberTitleResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\xc2\x02\x01\x04\x12~\n" +
+	"\rSetAttributes\x12#.kith.v1.SetMemberAttributesRequest\x1a$.kith.v1.SetMemberAttributesResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\xc2\x02\x01\x04\x12m\n" +
 	"\bRestrict\x12\x1e.kith.v1.RestrictMemberRequest\x1a\x1f.kith.v1.RestrictMemberResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12Y\n" +
-	"\fSanctionEnds\x12\x1c.kith.v1.SanctionEndsRequest\x1a\x1d.kith.v1.SanctionEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12`\n" +
-	"\tAskToJoin\x12\x19.kith.v1.AskToJoinRequest\x1a\x1a.kith.v1.AskToJoinResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12y\n" +
+	"\fSanctionEnds\x12\x1c.kith.v1.SanctionEndsRequest\x1a\x1d.kith.v1.SanctionEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12d\n" +
+	"\tAskToJoin\x12\x19.kith.v1.AskToJoinRequest\x1a\x1a.kith.v1.AskToJoinResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\xc2\x02\x01\x03\x12y\n" +
 	"\x0fWithdrawRequest\x12#.kith.v1.WithdrawJoinRequestRequest\x1a$.kith.v1.WithdrawJoinRequestResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12o\n" +
-	"\bRequests\x12 .kith.v1.ListJoinRequestsRequest\x1a!.kith.v1.ListJoinRequestsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12l\n" +
-	"\x06Decide\x12!.kith.v1.DecideJoinRequestRequest\x1a\".kith.v1.DecideJoinRequestResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12]\n" +
+	"\bRequests\x12 .kith.v1.ListJoinRequestsRequest\x1a!.kith.v1.ListJoinRequestsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12p\n" +
+	"\x06Decide\x12!.kith.v1.DecideJoinRequestRequest\x1a\".kith.v1.DecideJoinRequestResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01p\x05\xc2\x02\x01\x03\x12]\n" +
 	"\vOwnRequests\x12\x1f.kith.v1.OwnJoinRequestsRequest\x1a .kith.v1.OwnJoinRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12^\n" +
 	"\vNoteRequest\x12\x1f.kith.v1.NoteJoinRequestRequest\x1a .kith.v1.NoteJoinRequestResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +
-	"\vEndRequests\x12\x1f.kith.v1.EndJoinRequestsRequest\x1a .kith.v1.EndJoinRequestsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12o\n" +
+	"\vEndRequests\x12\x1f.kith.v1.EndJoinRequestsRequest\x1a .kith.v1.EndJoinRequestsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12s\n" +
 	"\n" +
-	"CreateLink\x12 .kith.v1.CreateInviteLinkRequest\x1a!.kith.v1.CreateInviteLinkResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12j\n" +
+	"CreateLink\x12 .kith.v1.CreateInviteLinkRequest\x1a!.kith.v1.CreateInviteLinkResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\xc2\x02\x01\x03\x12j\n" +
 	"\x05Links\x12\x1f.kith.v1.ListInviteLinksRequest\x1a .kith.v1.ListInviteLinksResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12h\n" +
 	"\vPreviewLink\x12!.kith.v1.PreviewInviteLinkRequest\x1a\x16.kith.v1.InviteSummary\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
 	"\bHoldLink\x12\x1e.kith.v1.HoldInviteLinkRequest\x1a\x1f.kith.v1.HoldInviteLinkResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x12s\n" +

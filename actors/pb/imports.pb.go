@@ -2473,17 +2473,17 @@ const file_actors_feature_messaging_imports_imports_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name:e\x9a\xb5\x18a\b\xaa\t\x1a%to show who wrote an imported message*\x1dconversations/<id>/membership0\x01@\x01J\x02\x03\aR\x04userR\x06authorX\x01\"\xba\x01\n" +
 	"\x13ImportedAuthorClaim\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\rR\x06author\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId:r\x9a\xb5\x18n\b\xab\t\x1aAto let a chat’s owner confirm which imported messages are yours*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x012\xcf\v\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId:r\x9a\xb5\x18n\b\xab\t\x1aAto let a chat’s owner confirm which imported messages are yours*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x012\xe1\v\n" +
 	"\aImports\x12V\n" +
-	"\x04User\x12\x1a.kith.v1.ImportUserRequest\x1a\x1b.kith.v1.ImportUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12`\n" +
-	"\x05Group\x12\x1b.kith.v1.ImportGroupRequest\x1a\x1b.kith.v1.ImportChatResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\tsource_id\x18\x01@\x01p\x02\x88\x01\x01\x98\x02\x01\x12c\n" +
-	"\x06Direct\x12\x1c.kith.v1.ImportDirectRequest\x1a\x1b.kith.v1.ImportChatResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\auser_id\"\apeer_id(\x01@\x01p\x02\x12n\n" +
-	"\bMessages\x12\x1e.kith.v1.ImportMessagesRequest\x1a\x1f.kith.v1.ImportMessagesResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id@\x01p\x02\x88\x01\x01\x98\x02\x01\x12j\n" +
+	"\x04User\x12\x1a.kith.v1.ImportUserRequest\x1a\x1b.kith.v1.ImportUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12e\n" +
+	"\x05Group\x12\x1b.kith.v1.ImportGroupRequest\x1a\x1b.kith.v1.ImportChatResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\tsource_id\x18\x01@\x01p\x02\x88\x01\x01\x98\x02\x01\xc2\x02\x02\x02\x04\x12c\n" +
+	"\x06Direct\x12\x1c.kith.v1.ImportDirectRequest\x1a\x1b.kith.v1.ImportChatResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\auser_id\"\apeer_id(\x01@\x01p\x02\x12s\n" +
+	"\bMessages\x12\x1e.kith.v1.ImportMessagesRequest\x1a\x1f.kith.v1.ImportMessagesResponse\"&\x8a\xb5\x18\"\b\x02\x12\x0fconversation_id@\x01p\x02\x88\x01\x01\x98\x02\x01\xc2\x02\x02\x02\x04\x12j\n" +
 	"\aReplies\x12\x1d.kith.v1.ImportRepliesRequest\x1a\x1e.kith.v1.ImportRepliesResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id(\x01@\x01p\x02\x90\x01\x01\x12c\n" +
 	"\x04Find\x12\x1c.kith.v1.FindImportedRequest\x1a\x1d.kith.v1.FindImportedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x02\x90\x02\x01\x12t\n" +
-	"\aAuthors\x12#.kith.v1.ListImportedAuthorsRequest\x1a$.kith.v1.ListImportedAuthorsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12]\n" +
-	"\x05Claim\x12\x1b.kith.v1.ClaimAuthorRequest\x1a\x1c.kith.v1.ClaimAuthorResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12e\n" +
-	"\vDecideClaim\x12\x1b.kith.v1.DecideClaimRequest\x1a\x1c.kith.v1.DecideClaimResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x02\x12}\n" +
+	"\aAuthors\x12#.kith.v1.ListImportedAuthorsRequest\x1a$.kith.v1.ListImportedAuthorsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12a\n" +
+	"\x05Claim\x12\x1b.kith.v1.ClaimAuthorRequest\x1a\x1c.kith.v1.ClaimAuthorResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id@\x01\xc2\x02\x01\x04\x12i\n" +
+	"\vDecideClaim\x12\x1b.kith.v1.DecideClaimRequest\x1a\x1c.kith.v1.DecideClaimResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01p\x02\xc2\x02\x01\x04\x12}\n" +
 	"\fDeleteAuthor\x12$.kith.v1.DeleteImportedAuthorRequest\x1a%.kith.v1.DeleteImportedAuthorResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12j\n" +
 	"\tCheckUser\x12!.kith.v1.CheckImportedUserRequest\x1a\".kith.v1.CheckImportedUserResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12r\n" +
 	"\tCheckRoot\x12!.kith.v1.CheckImportedRootRequest\x1a\".kith.v1.CheckImportedRootResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12^\n" +

@@ -1689,7 +1689,7 @@ const file_actors_feature_automation_inline_inline_proto_rawDesc = "" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12!\n" +
 	"\fusage_rating\x18\x03 \x01(\x01R\vusageRating\x12\x19\n" +
-	"\brated_at\x18\x04 \x01(\x03R\aratedAt:x\x9a\xb5\x18t\b\xb0\b\x1aTto remember which inline bots you allowed, and to suggest the ones that you use most*\vinline_bots0\x01@\x01J\x01\x06R\x03botX\x012\x92\n" +
+	"\brated_at\x18\x04 \x01(\x03R\aratedAt:x\x9a\xb5\x18t\b\xb0\b\x1aTto remember which inline bots you allowed, and to suggest the ones that you use most*\vinline_bots0\x01@\x01J\x01\x06R\x03botX\x012\x9a\n" +
 	"\n" +
 	"\x06Inline\x12U\n" +
 	"\x05Allow\x12\x1e.kith.v1.AllowInlineBotRequest\x1a\x1f.kith.v1.AllowInlineBotResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\xc8\x01\x01\x12]\n" +
@@ -1699,14 +1699,14 @@ const file_actors_feature_automation_inline_inline_proto_rawDesc = "" +
 	"\tThumbnail\x12\x1f.kith.v1.InlineThumbnailRequest\x1a .kith.v1.InlineThumbnailResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12P\n" +
 	"\aPrepare\x12#.kith.v1.PrepareInlineResultRequest\x1a\x16.kith.v1.InlineMessage\"\b\x8a\xb5\x18\x04@\x01`\x01\x12^\n" +
 	"\x05Start\x12 .kith.v1.StartInlineQueryRequest\x1a!.kith.v1.StartInlineQueryResponse\"\x10\x8a\xb5\x18\f\b\x01(\x01@\x01\x88\x01\x01\xa0\x01\x01\x12n\n" +
-	"\tCheckChat\x12\x1f.kith.v1.CheckInlineChatRequest\x1a .kith.v1.CheckInlineChatResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12a\n" +
-	"\x06Answer\x12!.kith.v1.AnswerInlineQueryRequest\x1a\".kith.v1.AnswerInlineQueryResponse\"\x10\x8a\xb5\x18\f\b\x01(\x01@\x01\x88\x01\x01\x98\x02\x01\x12P\n" +
+	"\tCheckChat\x12\x1f.kith.v1.CheckInlineChatRequest\x1a .kith.v1.CheckInlineChatResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12e\n" +
+	"\x06Answer\x12!.kith.v1.AnswerInlineQueryRequest\x1a\".kith.v1.AnswerInlineQueryResponse\"\x14\x8a\xb5\x18\x10\b\x01(\x01@\x01\x88\x01\x01\x98\x02\x01\xc2\x02\x01\x01\x12P\n" +
 	"\x04Sign\x12!.kith.v1.SignInlineMessageRequest\x1a\x16.kith.v1.InlineMessage\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\tRecordUse\x12\x1f.kith.v1.RecordInlineUseRequest\x1a .kith.v1.RecordInlineUseResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12X\n" +
 	"\x06Locate\x12#.kith.v1.LocateInlineMessageRequest\x1a\x1a.kith.v1.SentInlineMessage\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12e\n" +
-	"\x04Read\x12!.kith.v1.ReadInlineMessageRequest\x1a\x1a.kith.v1.SentInlineMessage\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
-	"\x04Edit\x12!.kith.v1.EditInlineMessageRequest\x1a\x15.kith.v1.EditResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x01B\xb7\x04\xaa\xb6\x18\xac\x02\n" +
+	"\x04Read\x12!.kith.v1.ReadInlineMessageRequest\x1a\x1a.kith.v1.SentInlineMessage\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\x04Edit\x12!.kith.v1.EditInlineMessageRequest\x1a\x15.kith.v1.EditResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x01\xc2\x02\x01\x01B\xb7\x04\xaa\xb6\x18\xac\x02\n" +
 	"Tto remember which inline bots you allowed, and to suggest the ones that you use most\x1a\x86\x01чтобы помнить, каких инлайн-ботов вы разрешили, и предлагать самых частых\"K用于记住你允许的内联机器人，并推荐你最常用的机器人\xaa\xb6\x185\n" +
 	"\vinline bots\x1a\x15инлайн-боты\"\x0f内联机器人\xaa\xb6\x18\x18\n" +
 	"\x03bot\x1a\x06бот\"\t机器人\xaa\xb6\x18M\n" +

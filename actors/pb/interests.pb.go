@@ -439,9 +439,9 @@ const file_actors_feature_location_nearby_interests_proto_rawDesc = "" +
 	"\tinterests\x18\x01 \x03(\tR\tinterests\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused:@\x9a\xb5\x18<\b\xb8\x02\x1a)to rank people nearby by shared interests*\x06nearby0\x01@\x01X\x01\"\x8e\x01\n" +
 	"\rInterestQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:Z\x9a\xb5\x18V\b\xb9\x02\x1a5to limit attempts to guess other people’s interests*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x89\x02\n" +
-	"\tInterests\x12O\n" +
-	"\x03Set\x12\x1c.kith.v1.SetInterestsRequest\x1a\x1d.kith.v1.SetInterestsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12Z\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:Z\x9a\xb5\x18V\b\xb9\x02\x1a5to limit attempts to guess other people’s interests*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x8d\x02\n" +
+	"\tInterests\x12S\n" +
+	"\x03Set\x12\x1c.kith.v1.SetInterestsRequest\x1a\x1d.kith.v1.SetInterestsResponse\"\x0f\x8a\xb5\x18\v\b\x01@\x01\x88\x01\x01\xc2\x02\x01\x04\x12Z\n" +
 	"\x05Pause\x12\x1e.kith.v1.PauseInterestsRequest\x1a\x1f.kith.v1.PauseInterestsResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\xc8\x01\x01\xe0\x01\x01\x12O\n" +
 	"\x03Get\x12\x1c.kith.v1.GetInterestsRequest\x1a\x1d.kith.v1.GetInterestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
 

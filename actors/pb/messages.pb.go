@@ -2131,6 +2131,9 @@ type MessageLimitsResponse struct {
 	ClearDirect          bool                   `protobuf:"varint,5,opt,name=clear_direct,json=clearDirect,proto3" json:"clear_direct,omitempty"`                                // Whether Directs.Clear is allowed.
 	Now                  int64                  `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`                                                                   // The server's current time in Unix milliseconds. The limits use this clock.
 	ClockSpeed           uint32                 `protobuf:"varint,7,opt,name=clock_speed,json=clockSpeed,proto3" json:"clock_speed,omitempty"`                                   // If greater than 1, the factor by which `kith dev --clock` speeds up the server's clock.
+	CannotCreateChats    bool                   `protobuf:"varint,8,opt,name=cannot_create_chats,json=cannotCreateChats,proto3" json:"cannot_create_chats,omitempty"`            // Whether `users_create_chats` is off for the caller.
+	CannotChangeMembers  bool                   `protobuf:"varint,9,opt,name=cannot_change_members,json=cannotChangeMembers,proto3" json:"cannot_change_members,omitempty"`      // Whether `users_change_members` is off for the caller.
+	CannotChangeProfiles bool                   `protobuf:"varint,10,opt,name=cannot_change_profiles,json=cannotChangeProfiles,proto3" json:"cannot_change_profiles,omitempty"`  // Whether `users_change_profiles` is off for the caller.
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -2212,6 +2215,27 @@ func (x *MessageLimitsResponse) GetClockSpeed() uint32 {
 		return x.ClockSpeed
 	}
 	return 0
+}
+
+func (x *MessageLimitsResponse) GetCannotCreateChats() bool {
+	if x != nil {
+		return x.CannotCreateChats
+	}
+	return false
+}
+
+func (x *MessageLimitsResponse) GetCannotChangeMembers() bool {
+	if x != nil {
+		return x.CannotChangeMembers
+	}
+	return false
+}
+
+func (x *MessageLimitsResponse) GetCannotChangeProfiles() bool {
+	if x != nil {
+		return x.CannotChangeProfiles
+	}
+	return false
 }
 
 type DeleteRequest struct {
@@ -4836,7 +4860,8 @@ func (x *Contact) GetUserId() string {
 	return ""
 }
 
-// Custom is app-defined content. `type` is required, and determines the format of `data`.
+// Custom is app-defined content. `type` is required, and determines the format of `data`. The policy key
+// `reserved_custom_types` can leave types to server keys.
 type Custom struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Type  string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
@@ -5987,7 +6012,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
-	"\x14MessageLimitsRequest\"\x8f\x02\n" +
+	"\x14MessageLimitsRequest\"\xa9\x03\n" +
 	"\x15MessageLimitsResponse\x12\x17\n" +
 	"\aedit_ms\x18\x01 \x01(\x03R\x06editMs\x12(\n" +
 	"\x10revoke_direct_ms\x18\x02 \x01(\x03R\x0erevokeDirectMs\x12&\n" +
@@ -5996,7 +6021,11 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\fclear_direct\x18\x05 \x01(\bR\vclearDirect\x12\x10\n" +
 	"\x03now\x18\x06 \x01(\x03R\x03now\x12\x1f\n" +
 	"\vclock_speed\x18\a \x01(\rR\n" +
-	"clockSpeed\"\x8d\x01\n" +
+	"clockSpeed\x12.\n" +
+	"\x13cannot_create_chats\x18\b \x01(\bR\x11cannotCreateChats\x122\n" +
+	"\x15cannot_change_members\x18\t \x01(\bR\x13cannotChangeMembers\x124\n" +
+	"\x16cannot_change_profiles\x18\n" +
+	" \x01(\bR\x14cannotChangeProfiles\"\x8d\x01\n" +
 	"\rDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -6297,10 +6326,10 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +
-	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xa3\x0f\n" +
+	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xa8\x0f\n" +
 	"\bMessages\x12S\n" +
-	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\x12Q\n" +
-	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12[\n" +
+	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\x12V\n" +
+	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\xd0\x02\x02\x12[\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\x12Y\n" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12k\n" +
 	"\fClearHistory\x12\x1c.kith.v1.ClearHistoryRequest\x1a\x1d.kith.v1.ClearHistoryResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12e\n" +

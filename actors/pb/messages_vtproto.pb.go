@@ -703,6 +703,9 @@ func (m *MessageLimitsResponse) CloneVT() *MessageLimitsResponse {
 	r.ClearDirect = m.ClearDirect
 	r.Now = m.Now
 	r.ClockSpeed = m.ClockSpeed
+	r.CannotCreateChats = m.CannotCreateChats
+	r.CannotChangeMembers = m.CannotChangeMembers
+	r.CannotChangeProfiles = m.CannotChangeProfiles
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3810,6 +3813,36 @@ func (m *MessageLimitsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.CannotChangeProfiles {
+		i--
+		if m.CannotChangeProfiles {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.CannotChangeMembers {
+		i--
+		if m.CannotChangeMembers {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.CannotCreateChats {
+		i--
+		if m.CannotCreateChats {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
 	}
 	if m.ClockSpeed != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ClockSpeed))
@@ -7952,6 +7985,15 @@ func (m *MessageLimitsResponse) SizeVT() (n int) {
 	}
 	if m.ClockSpeed != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ClockSpeed))
+	}
+	if m.CannotCreateChats {
+		n += 2
+	}
+	if m.CannotChangeMembers {
+		n += 2
+	}
+	if m.CannotChangeProfiles {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -14010,6 +14052,66 @@ func (m *MessageLimitsResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 					break
 				}
 			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CannotCreateChats", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.CannotCreateChats = bool(v != 0)
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CannotChangeMembers", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.CannotChangeMembers = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CannotChangeProfiles", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.CannotChangeProfiles = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

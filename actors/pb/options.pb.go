@@ -250,6 +250,63 @@ func (Op_Limited) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 0}
 }
 
+// A Permission is something that a policy key can leave to server keys. Users and bots then get
+// `server_key_only`.
+type Op_Permission int32
+
+const (
+	Op_PERMISSION_UNSPECIFIED Op_Permission = 0
+	Op_NONE                   Op_Permission = 1 // Overrides the default of `needs`.
+	Op_CREATE_CHATS           Op_Permission = 2 // `users_create_chats`: start a conversation, or contact a stranger in another way.
+	Op_CHANGE_MEMBERS         Op_Permission = 3 // `users_change_members`: change who is in a conversation, or their roles.
+	Op_CHANGE_PROFILES        Op_Permission = 4 // `users_change_profiles`: change how a user or a conversation is displayed.
+)
+
+// Enum value maps for Op_Permission.
+var (
+	Op_Permission_name = map[int32]string{
+		0: "PERMISSION_UNSPECIFIED",
+		1: "NONE",
+		2: "CREATE_CHATS",
+		3: "CHANGE_MEMBERS",
+		4: "CHANGE_PROFILES",
+	}
+	Op_Permission_value = map[string]int32{
+		"PERMISSION_UNSPECIFIED": 0,
+		"NONE":                   1,
+		"CREATE_CHATS":           2,
+		"CHANGE_MEMBERS":         3,
+		"CHANGE_PROFILES":        4,
+	}
+)
+
+func (x Op_Permission) Enum() *Op_Permission {
+	p := new(Op_Permission)
+	*p = x
+	return p
+}
+
+func (x Op_Permission) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Op_Permission) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
+}
+
+func (Op_Permission) Type() protoreflect.EnumType {
+	return &file_actors_pb_options_proto_enumTypes[4]
+}
+
+func (x Op_Permission) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Op_Permission.Descriptor instead.
+func (Op_Permission) EnumDescriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 1}
+}
+
 // A Scope is a permission of a server key.
 type Op_Scope int32
 
@@ -296,11 +353,11 @@ func (x Op_Scope) String() string {
 }
 
 func (Op_Scope) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
 }
 
 func (Op_Scope) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[4]
+	return &file_actors_pb_options_proto_enumTypes[5]
 }
 
 func (x Op_Scope) Number() protoreflect.EnumNumber {
@@ -309,7 +366,7 @@ func (x Op_Scope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Op_Scope.Descriptor instead.
 func (Op_Scope) EnumDescriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 1}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 2}
 }
 
 type TextField_Use int32
@@ -365,11 +422,11 @@ func (x TextField_Use) String() string {
 }
 
 func (TextField_Use) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
 }
 
 func (TextField_Use) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[5]
+	return &file_actors_pb_options_proto_enumTypes[6]
 }
 
 func (x TextField_Use) Number() protoreflect.EnumNumber {
@@ -421,11 +478,11 @@ func (x SeqField_IfLost) String() string {
 }
 
 func (SeqField_IfLost) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[7].Descriptor()
 }
 
 func (SeqField_IfLost) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[6]
+	return &file_actors_pb_options_proto_enumTypes[7]
 }
 
 func (x SeqField_IfLost) Number() protoreflect.EnumNumber {
@@ -495,11 +552,11 @@ func (x Table_Part) String() string {
 }
 
 func (Table_Part) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[7].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[8].Descriptor()
 }
 
 func (Table_Part) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[7]
+	return &file_actors_pb_options_proto_enumTypes[8]
 }
 
 func (x Table_Part) Number() protoreflect.EnumNumber {
@@ -550,11 +607,11 @@ func (x Table_Retention) String() string {
 }
 
 func (Table_Retention) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[8].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[9].Descriptor()
 }
 
 func (Table_Retention) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[8]
+	return &file_actors_pb_options_proto_enumTypes[9]
 }
 
 func (x Table_Retention) Number() protoreflect.EnumNumber {
@@ -649,8 +706,17 @@ type Op struct {
 	Audit string `protobuf:"bytes,26,opt,name=audit,proto3" json:"audit,omitempty"`
 	// A caller who has used up a daily write budget can still store a little with the command. `frees`, `always`
 	// and `urgent` imply this. Set it if the command signs a user in, or finishes work that was already accepted.
-	BudgetExempt  bool       `protobuf:"varint,27,opt,name=budget_exempt,json=budgetExempt,proto3" json:"budget_exempt,omitempty"`
-	Limited       Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
+	BudgetExempt bool       `protobuf:"varint,27,opt,name=budget_exempt,json=budgetExempt,proto3" json:"budget_exempt,omitempty"`
+	Limited      Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
+	// The permissions that a user needs for the command. The default is CREATE_CHATS for a command that has
+	// `limited: DENY`, or that addresses a CONVERSATION with `creates`, `pair` or `page`. The kernel checks them before
+	// any hook, also in tells. For a `gateway` method, set it on the internal command that the gateway calls.
+	Needs []Op_Permission `protobuf:"varint,40,rep,packed,name=needs,proto3,enum=kith.v1.Op_Permission" json:"needs,omitempty"`
+	// The path of a string field, such as "details.external_id". If a request sets that field, it alone identifies the
+	// target CONVERSATION, and the caller must be a server key. The handler must check for a collision.
+	ExternalId string `protobuf:"bytes,41,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
+	// The API version that added `as_tenant`, if it is later than `since`.
+	AsTenantSince uint32 `protobuf:"varint,42,opt,name=as_tenant_since,json=asTenantSince,proto3" json:"as_tenant_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -886,6 +952,27 @@ func (x *Op) GetLimited() Op_Limited {
 		return x.Limited
 	}
 	return Op_LIMITED_UNSPECIFIED
+}
+
+func (x *Op) GetNeeds() []Op_Permission {
+	if x != nil {
+		return x.Needs
+	}
+	return nil
+}
+
+func (x *Op) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *Op) GetAsTenantSince() uint32 {
+	if x != nil {
+		return x.AsTenantSince
+	}
+	return 0
 }
 
 type EventType struct {
@@ -1336,6 +1423,14 @@ var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 		Filename:      "actors/pb/options.proto",
 	},
 	{
+		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
+		ExtensionType: (*Op_Permission)(nil),
+		Field:         50012,
+		Name:          "kith.v1.needs",
+		Tag:           "varint,50012,opt,name=needs,enum=kith.v1.Op_Permission",
+		Filename:      "actors/pb/options.proto",
+	},
+	{
 		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
 		ExtensionType: (*bool)(nil),
 		Field:         50005,
@@ -1401,6 +1496,11 @@ var (
 	//
 	// optional kith.v1.SeqField.IfLost if_lost = 50008;
 	E_IfLost = &file_actors_pb_options_proto_extTypes[9]
+	// A user needs this permission to set the field, in addition to the command's `needs`. It applies only to the
+	// request's own fields, not to nested ones.
+	//
+	// optional kith.v1.Op.Permission needs = 50012;
+	E_Needs = &file_actors_pb_options_proto_extTypes[10]
 )
 
 // Extension fields to descriptorpb.EnumValueOptions.
@@ -1409,14 +1509,14 @@ var (
 	// do not keep seeing the old state.
 	//
 	// optional bool ends = 50005;
-	E_Ends = &file_actors_pb_options_proto_extTypes[10]
+	E_Ends = &file_actors_pb_options_proto_extTypes[11]
 )
 
 var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf6\a\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xdc\t\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1449,11 +1549,22 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\asetting\x18\x19 \x01(\bR\asetting\x12\x14\n" +
 	"\x05audit\x18\x1a \x01(\tR\x05audit\x12#\n" +
 	"\rbudget_exempt\x18\x1b \x01(\bR\fbudgetExempt\x12-\n" +
-	"\alimited\x18# \x01(\x0e2\x13.kith.v1.Op.LimitedR\alimited\">\n" +
+	"\alimited\x18# \x01(\x0e2\x13.kith.v1.Op.LimitedR\alimited\x12,\n" +
+	"\x05needs\x18( \x03(\x0e2\x16.kith.v1.Op.PermissionR\x05needs\x12\x1f\n" +
+	"\vexternal_id\x18) \x01(\tR\n" +
+	"externalId\x12&\n" +
+	"\x0fas_tenant_since\x18* \x01(\rR\rasTenantSince\">\n" +
 	"\aLimited\x12\x17\n" +
 	"\x13LIMITED_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04DENY\x10\x01\x12\x10\n" +
-	"\fPRIVATE_ONLY\x10\x02\"e\n" +
+	"\fPRIVATE_ONLY\x10\x02\"m\n" +
+	"\n" +
+	"Permission\x12\x1a\n" +
+	"\x16PERMISSION_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04NONE\x10\x01\x12\x10\n" +
+	"\fCREATE_CHATS\x10\x02\x12\x12\n" +
+	"\x0eCHANGE_MEMBERS\x10\x03\x12\x13\n" +
+	"\x0fCHANGE_PROFILES\x10\x04\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +
@@ -1562,7 +1673,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x05wrote\x12\x1d.google.protobuf.FieldOptions\x18Ն\x03 \x03(\tR\x05wrote:;\n" +
 	"\bwithheld\x12\x1d.google.protobuf.FieldOptions\x18ֆ\x03 \x01(\bR\bwithheld:T\n" +
 	"\tuser_text\x12\x1d.google.protobuf.FieldOptions\x18׆\x03 \x01(\x0e2\x16.kith.v1.TextField.UseR\buserText:R\n" +
-	"\aif_lost\x12\x1d.google.protobuf.FieldOptions\x18؆\x03 \x01(\x0e2\x18.kith.v1.SeqField.IfLostR\x06ifLost:7\n" +
+	"\aif_lost\x12\x1d.google.protobuf.FieldOptions\x18؆\x03 \x01(\x0e2\x18.kith.v1.SeqField.IfLostR\x06ifLost:M\n" +
+	"\x05needs\x12\x1d.google.protobuf.FieldOptions\x18܆\x03 \x01(\x0e2\x16.kith.v1.Op.PermissionR\x05needs:7\n" +
 	"\x04ends\x12!.google.protobuf.EnumValueOptions\x18Ն\x03 \x01(\bR\x04endsB\x18Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
@@ -1577,61 +1689,65 @@ func file_actors_pb_options_proto_rawDescGZIP() []byte {
 	return file_actors_pb_options_proto_rawDescData
 }
 
-var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
 var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_actors_pb_options_proto_goTypes = []any{
 	(Kind)(0),                             // 0: kith.v1.Kind
 	(Class)(0),                            // 1: kith.v1.Class
 	(Erase)(0),                            // 2: kith.v1.Erase
 	(Op_Limited)(0),                       // 3: kith.v1.Op.Limited
-	(Op_Scope)(0),                         // 4: kith.v1.Op.Scope
-	(TextField_Use)(0),                    // 5: kith.v1.TextField.Use
-	(SeqField_IfLost)(0),                  // 6: kith.v1.SeqField.IfLost
-	(Table_Part)(0),                       // 7: kith.v1.Table.Part
-	(Table_Retention)(0),                  // 8: kith.v1.Table.Retention
-	(*Op)(nil),                            // 9: kith.v1.Op
-	(*EventType)(nil),                     // 10: kith.v1.EventType
-	(*TextField)(nil),                     // 11: kith.v1.TextField
-	(*SeqField)(nil),                      // 12: kith.v1.SeqField
-	(*Table)(nil),                         // 13: kith.v1.Table
-	(*Label)(nil),                         // 14: kith.v1.Label
-	(*descriptorpb.FileOptions)(nil),      // 15: google.protobuf.FileOptions
-	(*descriptorpb.MethodOptions)(nil),    // 16: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 17: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 18: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 19: google.protobuf.EnumValueOptions
+	(Op_Permission)(0),                    // 4: kith.v1.Op.Permission
+	(Op_Scope)(0),                         // 5: kith.v1.Op.Scope
+	(TextField_Use)(0),                    // 6: kith.v1.TextField.Use
+	(SeqField_IfLost)(0),                  // 7: kith.v1.SeqField.IfLost
+	(Table_Part)(0),                       // 8: kith.v1.Table.Part
+	(Table_Retention)(0),                  // 9: kith.v1.Table.Retention
+	(*Op)(nil),                            // 10: kith.v1.Op
+	(*EventType)(nil),                     // 11: kith.v1.EventType
+	(*TextField)(nil),                     // 12: kith.v1.TextField
+	(*SeqField)(nil),                      // 13: kith.v1.SeqField
+	(*Table)(nil),                         // 14: kith.v1.Table
+	(*Label)(nil),                         // 15: kith.v1.Label
+	(*descriptorpb.FileOptions)(nil),      // 16: google.protobuf.FileOptions
+	(*descriptorpb.MethodOptions)(nil),    // 17: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 18: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 19: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 20: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
-	4,  // 1: kith.v1.Op.as_tenant:type_name -> kith.v1.Op.Scope
-	4,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
+	5,  // 1: kith.v1.Op.as_tenant:type_name -> kith.v1.Op.Scope
+	5,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
 	3,  // 3: kith.v1.Op.limited:type_name -> kith.v1.Op.Limited
-	1,  // 4: kith.v1.EventType.class:type_name -> kith.v1.Class
-	7,  // 5: kith.v1.Table.key:type_name -> kith.v1.Table.Part
-	8,  // 6: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
-	2,  // 7: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	15, // 8: kith.v1.hot:extendee -> google.protobuf.FileOptions
-	15, // 9: kith.v1.label:extendee -> google.protobuf.FileOptions
-	16, // 10: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	17, // 11: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	17, // 12: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	18, // 13: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	18, // 14: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	18, // 15: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	18, // 16: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
-	18, // 17: kith.v1.if_lost:extendee -> google.protobuf.FieldOptions
-	19, // 18: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	14, // 19: kith.v1.label:type_name -> kith.v1.Label
-	9,  // 20: kith.v1.op:type_name -> kith.v1.Op
-	10, // 21: kith.v1.event:type_name -> kith.v1.EventType
-	13, // 22: kith.v1.table:type_name -> kith.v1.Table
-	5,  // 23: kith.v1.user_text:type_name -> kith.v1.TextField.Use
-	6,  // 24: kith.v1.if_lost:type_name -> kith.v1.SeqField.IfLost
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	19, // [19:25] is the sub-list for extension type_name
-	8,  // [8:19] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	4,  // 4: kith.v1.Op.needs:type_name -> kith.v1.Op.Permission
+	1,  // 5: kith.v1.EventType.class:type_name -> kith.v1.Class
+	8,  // 6: kith.v1.Table.key:type_name -> kith.v1.Table.Part
+	9,  // 7: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
+	2,  // 8: kith.v1.Table.erase:type_name -> kith.v1.Erase
+	16, // 9: kith.v1.hot:extendee -> google.protobuf.FileOptions
+	16, // 10: kith.v1.label:extendee -> google.protobuf.FileOptions
+	17, // 11: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	18, // 12: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	18, // 13: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	19, // 14: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	19, // 15: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	19, // 16: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	19, // 17: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
+	19, // 18: kith.v1.if_lost:extendee -> google.protobuf.FieldOptions
+	19, // 19: kith.v1.needs:extendee -> google.protobuf.FieldOptions
+	20, // 20: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	15, // 21: kith.v1.label:type_name -> kith.v1.Label
+	10, // 22: kith.v1.op:type_name -> kith.v1.Op
+	11, // 23: kith.v1.event:type_name -> kith.v1.EventType
+	14, // 24: kith.v1.table:type_name -> kith.v1.Table
+	6,  // 25: kith.v1.user_text:type_name -> kith.v1.TextField.Use
+	7,  // 26: kith.v1.if_lost:type_name -> kith.v1.SeqField.IfLost
+	4,  // 27: kith.v1.needs:type_name -> kith.v1.Op.Permission
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	21, // [21:28] is the sub-list for extension type_name
+	9,  // [9:21] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_options_proto_init() }
@@ -1644,9 +1760,9 @@ func file_actors_pb_options_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
-			NumEnums:      9,
+			NumEnums:      10,
 			NumMessages:   6,
-			NumExtensions: 11,
+			NumExtensions: 12,
 			NumServices:   0,
 		},
 		GoTypes:           file_actors_pb_options_proto_goTypes,

@@ -201,13 +201,14 @@ type PersonItem struct {
 	MayWrite    bool                   `protobuf:"varint,13,opt,name=may_write,json=mayWrite,proto3" json:"may_write,omitempty"`    // If false, the caller can only send a message request.
 	MayInvite   bool                   `protobuf:"varint,14,opt,name=may_invite,json=mayInvite,proto3" json:"may_invite,omitempty"` // If false, the caller can invite the user to a group but cannot add them directly.
 	// True if the user does not exist or was deleted. Only `user_id` is set.
-	Gone          bool   `protobuf:"varint,15,opt,name=gone,proto3" json:"gone,omitempty"`
-	Gender        string `protobuf:"bytes,16,opt,name=gender,proto3" json:"gender,omitempty"`                              // As in ChangeProfileRequest.
-	Mark          Mark   `protobuf:"varint,17,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"`               // A badge or warning assigned by the operator. Visible to everyone.
-	Followers     uint32 `protobuf:"varint,18,opt,name=followers,proto3" json:"followers,omitempty"`                       // The user's follower count. It may lag by a few seconds.
-	Followed      uint32 `protobuf:"varint,19,opt,name=followed,proto3" json:"followed,omitempty"`                         // The number of users that this user follows.
-	PhoneNumber   string `protobuf:"bytes,24,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"` // As in ChangeProfileRequest.
-	Assistant     bool   `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`                       // True if this user is an AI assistant. See Assistants.
+	Gone          bool           `protobuf:"varint,15,opt,name=gone,proto3" json:"gone,omitempty"`
+	Gender        string         `protobuf:"bytes,16,opt,name=gender,proto3" json:"gender,omitempty"`                                 // As in ChangeProfileRequest.
+	Mark          Mark           `protobuf:"varint,17,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"`                  // A badge or warning assigned by the operator. Visible to everyone.
+	Followers     uint32         `protobuf:"varint,18,opt,name=followers,proto3" json:"followers,omitempty"`                          // The user's follower count. It may lag by a few seconds.
+	Followed      uint32         `protobuf:"varint,19,opt,name=followed,proto3" json:"followed,omitempty"`                            // The number of users that this user follows.
+	PhoneNumber   string         `protobuf:"bytes,24,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`    // As in ChangeProfileRequest.
+	Assistant     bool           `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`                          // True if this user is an AI assistant. See Assistants.
+	CustomFields  []*CustomField `protobuf:"bytes,26,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"` // Sorted by key. Visible to everyone.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +376,67 @@ func (x *PersonItem) GetAssistant() bool {
 	return false
 }
 
+func (x *PersonItem) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
+}
+
+// A CustomField is a public, app-defined field of a user, such as a role or a rating. A user can have 16, whose keys
+// and values total at most 512 bytes. In a request, an empty value deletes the field, and omitted fields are kept.
+type CustomField struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`     // 1 to 32 ASCII letters, digits and underscores.
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"` // Text without control characters.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CustomField) Reset() {
+	*x = CustomField{}
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CustomField) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CustomField) ProtoMessage() {}
+
+func (x *CustomField) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CustomField.ProtoReflect.Descriptor instead.
+func (*CustomField) Descriptor() ([]byte, []int) {
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CustomField) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *CustomField) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
 // PersonPresence is a user's online status. It is approximate if the user hides their presence from the
 // caller, or if the caller hides theirs from the user.
 type PersonPresence struct {
@@ -389,7 +451,7 @@ type PersonPresence struct {
 
 func (x *PersonPresence) Reset() {
 	*x = PersonPresence{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[3]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -401,7 +463,7 @@ func (x *PersonPresence) String() string {
 func (*PersonPresence) ProtoMessage() {}
 
 func (x *PersonPresence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[3]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -414,7 +476,7 @@ func (x *PersonPresence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonPresence.ProtoReflect.Descriptor instead.
 func (*PersonPresence) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PersonPresence) GetOnline() bool {
@@ -456,7 +518,7 @@ type ContactName struct {
 
 func (x *ContactName) Reset() {
 	*x = ContactName{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[4]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -468,7 +530,7 @@ func (x *ContactName) String() string {
 func (*ContactName) ProtoMessage() {}
 
 func (x *ContactName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[4]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -481,7 +543,7 @@ func (x *ContactName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactName.ProtoReflect.Descriptor instead.
 func (*ContactName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ContactName) GetFirstName() string {
@@ -513,7 +575,7 @@ type PreviewPersonRequest struct {
 
 func (x *PreviewPersonRequest) Reset() {
 	*x = PreviewPersonRequest{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[5]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +587,7 @@ func (x *PreviewPersonRequest) String() string {
 func (*PreviewPersonRequest) ProtoMessage() {}
 
 func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[5]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +600,7 @@ func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonRequest.ProtoReflect.Descriptor instead.
 func (*PreviewPersonRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PreviewPersonRequest) GetUserId() string {
@@ -571,7 +633,7 @@ type PreviewPersonResponse struct {
 
 func (x *PreviewPersonResponse) Reset() {
 	*x = PreviewPersonResponse{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[6]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +645,7 @@ func (x *PreviewPersonResponse) String() string {
 func (*PreviewPersonResponse) ProtoMessage() {}
 
 func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[6]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +658,7 @@ func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonResponse.ProtoReflect.Descriptor instead.
 func (*PreviewPersonResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PreviewPersonResponse) GetPerson() *PersonItem {
@@ -617,7 +679,7 @@ type CardRequest struct {
 
 func (x *CardRequest) Reset() {
 	*x = CardRequest{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[7]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -629,7 +691,7 @@ func (x *CardRequest) String() string {
 func (*CardRequest) ProtoMessage() {}
 
 func (x *CardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[7]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -642,7 +704,7 @@ func (x *CardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CardRequest.ProtoReflect.Descriptor instead.
 func (*CardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CardRequest) GetUserId() string {
@@ -675,7 +737,7 @@ type CardResponse struct {
 
 func (x *CardResponse) Reset() {
 	*x = CardResponse{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[8]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -687,7 +749,7 @@ func (x *CardResponse) String() string {
 func (*CardResponse) ProtoMessage() {}
 
 func (x *CardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[8]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -700,7 +762,7 @@ func (x *CardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CardResponse.ProtoReflect.Descriptor instead.
 func (*CardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CardResponse) GetPerson() *PersonItem {
@@ -722,7 +784,7 @@ type AcquaintedRequest struct {
 
 func (x *AcquaintedRequest) Reset() {
 	*x = AcquaintedRequest{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[9]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +796,7 @@ func (x *AcquaintedRequest) String() string {
 func (*AcquaintedRequest) ProtoMessage() {}
 
 func (x *AcquaintedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[9]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +809,7 @@ func (x *AcquaintedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquaintedRequest.ProtoReflect.Descriptor instead.
 func (*AcquaintedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AcquaintedRequest) GetConversationId() uint64 {
@@ -787,7 +849,7 @@ type AcquaintedResponse struct {
 
 func (x *AcquaintedResponse) Reset() {
 	*x = AcquaintedResponse{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[10]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -799,7 +861,7 @@ func (x *AcquaintedResponse) String() string {
 func (*AcquaintedResponse) ProtoMessage() {}
 
 func (x *AcquaintedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[10]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -812,7 +874,7 @@ func (x *AcquaintedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquaintedResponse.ProtoReflect.Descriptor instead.
 func (*AcquaintedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AcquaintedResponse) GetUserIds() []string {
@@ -832,7 +894,7 @@ type PersonStatusRequest struct {
 
 func (x *PersonStatusRequest) Reset() {
 	*x = PersonStatusRequest{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[11]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +906,7 @@ func (x *PersonStatusRequest) String() string {
 func (*PersonStatusRequest) ProtoMessage() {}
 
 func (x *PersonStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[11]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +919,7 @@ func (x *PersonStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonStatusRequest.ProtoReflect.Descriptor instead.
 func (*PersonStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PersonStatusRequest) GetUserId() string {
@@ -890,7 +952,7 @@ type PersonStatusResponse struct {
 
 func (x *PersonStatusResponse) Reset() {
 	*x = PersonStatusResponse{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[12]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -902,7 +964,7 @@ func (x *PersonStatusResponse) String() string {
 func (*PersonStatusResponse) ProtoMessage() {}
 
 func (x *PersonStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[12]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -915,7 +977,7 @@ func (x *PersonStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonStatusResponse.ProtoReflect.Descriptor instead.
 func (*PersonStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PersonStatusResponse) GetBlocks() bool {
@@ -983,7 +1045,7 @@ type QuotaUsedRequest struct {
 
 func (x *QuotaUsedRequest) Reset() {
 	*x = QuotaUsedRequest{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[13]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1057,7 @@ func (x *QuotaUsedRequest) String() string {
 func (*QuotaUsedRequest) ProtoMessage() {}
 
 func (x *QuotaUsedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[13]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1070,7 @@ func (x *QuotaUsedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaUsedRequest.ProtoReflect.Descriptor instead.
 func (*QuotaUsedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *QuotaUsedRequest) GetName() string {
@@ -1027,7 +1089,7 @@ type QuotaUsedResponse struct {
 
 func (x *QuotaUsedResponse) Reset() {
 	*x = QuotaUsedResponse{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[14]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1101,7 @@ func (x *QuotaUsedResponse) String() string {
 func (*QuotaUsedResponse) ProtoMessage() {}
 
 func (x *QuotaUsedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[14]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1114,7 @@ func (x *QuotaUsedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaUsedResponse.ProtoReflect.Descriptor instead.
 func (*QuotaUsedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *QuotaUsedResponse) GetCountsUntil() int64 {
@@ -1073,7 +1135,7 @@ type SpendQuotaRequest struct {
 
 func (x *SpendQuotaRequest) Reset() {
 	*x = SpendQuotaRequest{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[15]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1085,7 +1147,7 @@ func (x *SpendQuotaRequest) String() string {
 func (*SpendQuotaRequest) ProtoMessage() {}
 
 func (x *SpendQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[15]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1098,7 +1160,7 @@ func (x *SpendQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendQuotaRequest.ProtoReflect.Descriptor instead.
 func (*SpendQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SpendQuotaRequest) GetName() string {
@@ -1130,7 +1192,7 @@ type SpendQuotaResponse struct {
 
 func (x *SpendQuotaResponse) Reset() {
 	*x = SpendQuotaResponse{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[16]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1204,7 @@ func (x *SpendQuotaResponse) String() string {
 func (*SpendQuotaResponse) ProtoMessage() {}
 
 func (x *SpendQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[16]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1217,7 @@ func (x *SpendQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendQuotaResponse.ProtoReflect.Descriptor instead.
 func (*SpendQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{17}
 }
 
 // A DailyQuota stores the user's usage of one daily quota. See user.DailyQuota.
@@ -1168,7 +1230,7 @@ type DailyQuota struct {
 
 func (x *DailyQuota) Reset() {
 	*x = DailyQuota{}
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[17]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1242,7 @@ func (x *DailyQuota) String() string {
 func (*DailyQuota) ProtoMessage() {}
 
 func (x *DailyQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_users_people_people_proto_msgTypes[17]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1255,7 @@ func (x *DailyQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DailyQuota.ProtoReflect.Descriptor instead.
 func (*DailyQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DailyQuota) GetCountsUntil() int64 {
@@ -1213,7 +1275,7 @@ const file_actors_feature_users_people_people_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"Z\n" +
 	"\x11GetPeopleResponse\x12+\n" +
 	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12\x18\n" +
-	"\apartial\x18\x02 \x01(\bR\apartial\"\xd9\x04\n" +
+	"\apartial\x18\x02 \x01(\bR\apartial\"\x94\x05\n" +
 	"\n" +
 	"PersonItem\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1d\n" +
@@ -1237,7 +1299,11 @@ const file_actors_feature_users_people_people_proto_rawDesc = "" +
 	"\tfollowers\x18\x12 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\bfollowed\x18\x13 \x01(\rR\bfollowed\x12!\n" +
 	"\fphone_number\x18\x18 \x01(\tR\vphoneNumber\x12\x1c\n" +
-	"\tassistant\x18\x19 \x01(\bR\tassistantJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"\x89\x01\n" +
+	"\tassistant\x18\x19 \x01(\bR\tassistant\x129\n" +
+	"\rcustom_fields\x18\x1a \x03(\v2\x14.kith.v1.CustomFieldR\fcustomFieldsJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"5\n" +
+	"\vCustomField\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x89\x01\n" +
 	"\x0ePersonPresence\x12\x16\n" +
 	"\x06online\x18\x01 \x01(\bR\x06online\x12\x1b\n" +
 	"\tlast_seen\x18\x02 \x01(\x03R\blastSeen\x12\x16\n" +
@@ -1324,58 +1390,60 @@ func file_actors_feature_users_people_people_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_users_people_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_users_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_actors_feature_users_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_actors_feature_users_people_people_proto_goTypes = []any{
 	(Roughly)(0),                  // 0: kith.v1.Roughly
 	(*GetPeopleRequest)(nil),      // 1: kith.v1.GetPeopleRequest
 	(*GetPeopleResponse)(nil),     // 2: kith.v1.GetPeopleResponse
 	(*PersonItem)(nil),            // 3: kith.v1.PersonItem
-	(*PersonPresence)(nil),        // 4: kith.v1.PersonPresence
-	(*ContactName)(nil),           // 5: kith.v1.ContactName
-	(*PreviewPersonRequest)(nil),  // 6: kith.v1.PreviewPersonRequest
-	(*PreviewPersonResponse)(nil), // 7: kith.v1.PreviewPersonResponse
-	(*CardRequest)(nil),           // 8: kith.v1.CardRequest
-	(*CardResponse)(nil),          // 9: kith.v1.CardResponse
-	(*AcquaintedRequest)(nil),     // 10: kith.v1.AcquaintedRequest
-	(*AcquaintedResponse)(nil),    // 11: kith.v1.AcquaintedResponse
-	(*PersonStatusRequest)(nil),   // 12: kith.v1.PersonStatusRequest
-	(*PersonStatusResponse)(nil),  // 13: kith.v1.PersonStatusResponse
-	(*QuotaUsedRequest)(nil),      // 14: kith.v1.QuotaUsedRequest
-	(*QuotaUsedResponse)(nil),     // 15: kith.v1.QuotaUsedResponse
-	(*SpendQuotaRequest)(nil),     // 16: kith.v1.SpendQuotaRequest
-	(*SpendQuotaResponse)(nil),    // 17: kith.v1.SpendQuotaResponse
-	(*DailyQuota)(nil),            // 18: kith.v1.DailyQuota
-	(Mark)(0),                     // 19: kith.v1.Mark
-	(Audience)(0),                 // 20: kith.v1.Audience
+	(*CustomField)(nil),           // 4: kith.v1.CustomField
+	(*PersonPresence)(nil),        // 5: kith.v1.PersonPresence
+	(*ContactName)(nil),           // 6: kith.v1.ContactName
+	(*PreviewPersonRequest)(nil),  // 7: kith.v1.PreviewPersonRequest
+	(*PreviewPersonResponse)(nil), // 8: kith.v1.PreviewPersonResponse
+	(*CardRequest)(nil),           // 9: kith.v1.CardRequest
+	(*CardResponse)(nil),          // 10: kith.v1.CardResponse
+	(*AcquaintedRequest)(nil),     // 11: kith.v1.AcquaintedRequest
+	(*AcquaintedResponse)(nil),    // 12: kith.v1.AcquaintedResponse
+	(*PersonStatusRequest)(nil),   // 13: kith.v1.PersonStatusRequest
+	(*PersonStatusResponse)(nil),  // 14: kith.v1.PersonStatusResponse
+	(*QuotaUsedRequest)(nil),      // 15: kith.v1.QuotaUsedRequest
+	(*QuotaUsedResponse)(nil),     // 16: kith.v1.QuotaUsedResponse
+	(*SpendQuotaRequest)(nil),     // 17: kith.v1.SpendQuotaRequest
+	(*SpendQuotaResponse)(nil),    // 18: kith.v1.SpendQuotaResponse
+	(*DailyQuota)(nil),            // 19: kith.v1.DailyQuota
+	(Mark)(0),                     // 20: kith.v1.Mark
+	(Audience)(0),                 // 21: kith.v1.Audience
 }
 var file_actors_feature_users_people_people_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPeopleResponse.people:type_name -> kith.v1.PersonItem
-	4,  // 1: kith.v1.PersonItem.presence:type_name -> kith.v1.PersonPresence
-	5,  // 2: kith.v1.PersonItem.contact_name:type_name -> kith.v1.ContactName
-	19, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
-	0,  // 4: kith.v1.PersonPresence.roughly:type_name -> kith.v1.Roughly
-	20, // 5: kith.v1.PreviewPersonRequest.as:type_name -> kith.v1.Audience
-	3,  // 6: kith.v1.PreviewPersonResponse.person:type_name -> kith.v1.PersonItem
-	3,  // 7: kith.v1.CardResponse.person:type_name -> kith.v1.PersonItem
-	1,  // 8: kith.v1.People.Get:input_type -> kith.v1.GetPeopleRequest
-	6,  // 9: kith.v1.People.Preview:input_type -> kith.v1.PreviewPersonRequest
-	12, // 10: kith.v1.People.Status:input_type -> kith.v1.PersonStatusRequest
-	14, // 11: kith.v1.People.QuotaUsed:input_type -> kith.v1.QuotaUsedRequest
-	16, // 12: kith.v1.People.SpendQuota:input_type -> kith.v1.SpendQuotaRequest
-	8,  // 13: kith.v1.People.Card:input_type -> kith.v1.CardRequest
-	10, // 14: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
-	2,  // 15: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
-	7,  // 16: kith.v1.People.Preview:output_type -> kith.v1.PreviewPersonResponse
-	13, // 17: kith.v1.People.Status:output_type -> kith.v1.PersonStatusResponse
-	15, // 18: kith.v1.People.QuotaUsed:output_type -> kith.v1.QuotaUsedResponse
-	17, // 19: kith.v1.People.SpendQuota:output_type -> kith.v1.SpendQuotaResponse
-	9,  // 20: kith.v1.People.Card:output_type -> kith.v1.CardResponse
-	11, // 21: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
-	15, // [15:22] is the sub-list for method output_type
-	8,  // [8:15] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	5,  // 1: kith.v1.PersonItem.presence:type_name -> kith.v1.PersonPresence
+	6,  // 2: kith.v1.PersonItem.contact_name:type_name -> kith.v1.ContactName
+	20, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
+	4,  // 4: kith.v1.PersonItem.custom_fields:type_name -> kith.v1.CustomField
+	0,  // 5: kith.v1.PersonPresence.roughly:type_name -> kith.v1.Roughly
+	21, // 6: kith.v1.PreviewPersonRequest.as:type_name -> kith.v1.Audience
+	3,  // 7: kith.v1.PreviewPersonResponse.person:type_name -> kith.v1.PersonItem
+	3,  // 8: kith.v1.CardResponse.person:type_name -> kith.v1.PersonItem
+	1,  // 9: kith.v1.People.Get:input_type -> kith.v1.GetPeopleRequest
+	7,  // 10: kith.v1.People.Preview:input_type -> kith.v1.PreviewPersonRequest
+	13, // 11: kith.v1.People.Status:input_type -> kith.v1.PersonStatusRequest
+	15, // 12: kith.v1.People.QuotaUsed:input_type -> kith.v1.QuotaUsedRequest
+	17, // 13: kith.v1.People.SpendQuota:input_type -> kith.v1.SpendQuotaRequest
+	9,  // 14: kith.v1.People.Card:input_type -> kith.v1.CardRequest
+	11, // 15: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
+	2,  // 16: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
+	8,  // 17: kith.v1.People.Preview:output_type -> kith.v1.PreviewPersonResponse
+	14, // 18: kith.v1.People.Status:output_type -> kith.v1.PersonStatusResponse
+	16, // 19: kith.v1.People.QuotaUsed:output_type -> kith.v1.QuotaUsedResponse
+	18, // 20: kith.v1.People.SpendQuota:output_type -> kith.v1.SpendQuotaResponse
+	10, // 21: kith.v1.People.Card:output_type -> kith.v1.CardResponse
+	12, // 22: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
+	16, // [16:23] is the sub-list for method output_type
+	9,  // [9:16] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_users_people_people_proto_init() }
@@ -1392,7 +1460,7 @@ func file_actors_feature_users_people_people_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_people_people_proto_rawDesc), len(file_actors_feature_users_people_people_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

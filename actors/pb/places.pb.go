@@ -1130,9 +1130,9 @@ const file_actors_feature_location_places_places_proto_rawDesc = "" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\x04rank\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x04rank:k\x9a\xb5\x18g\b\xb0\x02\x1a9to show a group or channel where you placed it on the map*\x18conversations/<id>/place0\x01@\x01X\x01j\auser_id\"e\n" +
 	"\rDistrictPlace:T\x9a\xb5\x18P\b\xb1\x02\x1a-to list the groups and channels in a map area0\x03@\x01J\x02\a\x04R\x04rankR\fconversationX\x01\"^\n" +
-	"\bOwnPlace:R\x9a\xb5\x18N\b\xb2\x02\x1a8to limit how many groups and channels you put on the map*\x06nearby0\x01@\x01J\x01\x04X\x012\xf0\x05\n" +
-	"\x06Places\x12X\n" +
-	"\x03Put\x12\x18.kith.v1.PutPlaceRequest\x1a\x19.kith.v1.PutPlaceResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12t\n" +
+	"\bOwnPlace:R\x9a\xb5\x18N\b\xb2\x02\x1a8to limit how many groups and channels you put on the map*\x06nearby0\x01@\x01J\x01\x04X\x012\xf4\x05\n" +
+	"\x06Places\x12\\\n" +
+	"\x03Put\x12\x18.kith.v1.PutPlaceRequest\x1a\x19.kith.v1.PutPlaceResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\xc2\x02\x01\x03\x12t\n" +
 	"\x06Remove\x12\x1b.kith.v1.RemovePlaceRequest\x1a\x1c.kith.v1.RemovePlaceResponse\"/\x8a\xb5\x18+\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\fplace.remove\xe0\x01\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetPlaceRequest\x1a\x19.kith.v1.GetPlaceResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
 	"\x06Around\x12\x1c.kith.v1.AroundPlacesRequest\x1a\x1d.kith.v1.AroundPlacesResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict@\x01p\x05\x90\x02\x01\x12I\n" +

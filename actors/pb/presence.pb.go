@@ -295,10 +295,10 @@ const file_actors_feature_users_presence_presence_proto_rawDesc = "" +
 	"\rStatusChanged:\v\x92\xb5\x18\a\b\xa4\x01\x10\x02\x18\x01\"w\n" +
 	"\bLastSeen\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06status\x18\x02 \x01(\tR\x06status:C\x9a\xb5\x18?\bz\x1a!to show when you were last online*\x12presence/last_seen0\x01@\x01X\x012\xb7\x01\n" +
+	"\x06status\x18\x02 \x01(\tR\x06status:C\x9a\xb5\x18?\bz\x1a!to show when you were last online*\x12presence/last_seen0\x01@\x01X\x012\xbb\x01\n" +
 	"\bPresence\x12]\n" +
-	"\aChanged\x12\x1f.kith.v1.PresenceChangedRequest\x1a .kith.v1.PresenceChangedResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12L\n" +
-	"\tSetStatus\x12\x19.kith.v1.SetStatusRequest\x1a\x1a.kith.v1.SetStatusResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
+	"\aChanged\x12\x1f.kith.v1.PresenceChangedRequest\x1a .kith.v1.PresenceChangedResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12P\n" +
+	"\tSetStatus\x12\x19.kith.v1.SetStatusRequest\x1a\x1a.kith.v1.SetStatusResponse\"\f\x8a\xb5\x18\b\b\x01@\x01\xc2\x02\x01\x04B\x1c\xa0\xb6\x18\x01Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_presence_presence_proto_rawDescOnce sync.Once

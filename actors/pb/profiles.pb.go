@@ -37,7 +37,8 @@ type ChangeProfileRequest struct {
 	// The phone number to show to the SEE_NUMBER audience. It must be the number that the caller signs in
 	// with, and is cleared when that changes. Unless this is set, the server stores only a hash of the
 	// number.
-	PhoneNumber   *string `protobuf:"bytes,7,opt,name=phone_number,json=phoneNumber,proto3,oneof" json:"phone_number,omitempty"`
+	PhoneNumber   *string        `protobuf:"bytes,7,opt,name=phone_number,json=phoneNumber,proto3,oneof" json:"phone_number,omitempty"`
+	CustomFields  []*CustomField `protobuf:"bytes,8,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -119,6 +120,13 @@ func (x *ChangeProfileRequest) GetPhoneNumber() string {
 		return *x.PhoneNumber
 	}
 	return ""
+}
+
+func (x *ChangeProfileRequest) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
 }
 
 type ChangeProfileResponse struct {
@@ -1006,6 +1014,7 @@ type Profile struct {
 	Username      string                 `protobuf:"bytes,5,opt,name=username,proto3" json:"username,omitempty"`
 	Gender        string                 `protobuf:"bytes,6,opt,name=gender,proto3" json:"gender,omitempty"`
 	PhoneNumber   string                 `protobuf:"bytes,9,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
+	CustomFields  []*CustomField         `protobuf:"bytes,10,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"` // Sorted by key.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1089,6 +1098,13 @@ func (x *Profile) GetPhoneNumber() string {
 	return ""
 }
 
+func (x *Profile) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
+}
+
 // A NameOwner is the user or public chat that owns a username.
 type NameOwner struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1162,7 +1178,7 @@ var File_actors_feature_users_profiles_profiles_proto protoreflect.FileDescripto
 
 const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\n" +
-	",actors/feature/users/profiles/profiles.proto\x12\akith.v1\x1a+actors/feature/identity/signin/signin.proto\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xe4\x02\n" +
+	",actors/feature/users/profiles/profiles.proto\x12\akith.v1\x1a+actors/feature/identity/signin/signin.proto\x1a(actors/feature/users/people/people.proto\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xa5\x03\n" +
 	"\x14ChangeProfileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12(\n" +
@@ -1172,7 +1188,8 @@ const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\x03bio\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x02R\x03bio\x88\x01\x01\x12!\n" +
 	"\x06avatar\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04H\x03R\x06avatar\x88\x01\x01\x12!\n" +
 	"\x06gender\x18\x06 \x01(\tB\x04\xb8\xb5\x18\x01H\x04R\x06gender\x88\x01\x01\x12,\n" +
-	"\fphone_number\x18\a \x01(\tB\x04\xb8\xb5\x18\x04H\x05R\vphoneNumber\x88\x01\x01B\r\n" +
+	"\fphone_number\x18\a \x01(\tB\x04\xb8\xb5\x18\x04H\x05R\vphoneNumber\x88\x01\x01\x12?\n" +
+	"\rcustom_fields\x18\b \x03(\v2\x14.kith.v1.CustomFieldB\x04\xb8\xb5\x18\x01R\fcustomFieldsB\r\n" +
 	"\v_first_nameB\f\n" +
 	"\n" +
 	"_last_nameB\x06\n" +
@@ -1222,7 +1239,7 @@ const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x1a\n" +
 	"\breplaced\x18\x02 \x01(\bR\breplaced\"\x15\n" +
 	"\x13NameDroppedResponse\"\x1d\n" +
-	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\x84\x02\n" +
+	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\xbf\x02\n" +
 	"\aProfile\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
@@ -1231,18 +1248,20 @@ const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\x06avatar\x18\x04 \x01(\tR\x06avatar\x12\x1a\n" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x16\n" +
 	"\x06gender\x18\x06 \x01(\tR\x06gender\x12!\n" +
-	"\fphone_number\x18\t \x01(\tR\vphoneNumber:<\x9a\xb5\x188\b\x80\x01\x1a$to show your profile to other people*\aprofile0\x01@\x01X\x01\"\xc5\x01\n" +
+	"\fphone_number\x18\t \x01(\tR\vphoneNumber\x129\n" +
+	"\rcustom_fields\x18\n" +
+	" \x03(\v2\x14.kith.v1.CustomFieldR\fcustomFields:<\x9a\xb5\x188\b\x80\x01\x1a$to show your profile to other people*\aprofile0\x01@\x01X\x01\"\xc5\x01\n" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12-\n" +
-	"\x0fconversation_id\x18\x04 \x01(\x04B\x04\xb0\xb5\x18\x01R\x0econversationId:J\x9a\xb5\x18F\b\x81\x01\x1a\"to let people find you by username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xab\a\n" +
-	"\bProfiles\x12V\n" +
-	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\r\x8a\xb5\x18\t\b\x01@\x01x\x03\xc8\x01\x01\x12c\n" +
-	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"\x1f\x8a\xb5\x18\x1b\b\x04\x12\busername@\x01x\x03\x9a\x01\busername\x12Z\n" +
-	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x19\x8a\xb5\x18\x15\b\x04\x12\busername0\x01@\x01x\x03\xe0\x01\x01\x12_\n" +
-	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\"\"\x8a\xb5\x18\x1b\b\x04\x12\busername@\x01p\x03\x9a\x01\busername\x90\x02\x01\x12^\n" +
-	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x17\x8a\xb5\x18\x13\b\x04\x12\busername(\x01@\x01\xd8\x01\x01\x12g\n" +
+	"\x0fconversation_id\x18\x04 \x01(\x04B\x04\xb0\xb5\x18\x01R\x0econversationId:J\x9a\xb5\x18F\b\x81\x01\x1a\"to let people find you by username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xbb\a\n" +
+	"\bProfiles\x12Z\n" +
+	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\x11\x8a\xb5\x18\r\b\x01@\x01x\x03\xc8\x01\x01\xc2\x02\x01\x04\x12g\n" +
+	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"#\x8a\xb5\x18\x1f\b\x04\x12\busername@\x01x\x03\x9a\x01\busername\xc2\x02\x01\x04\x12^\n" +
+	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x1d\x8a\xb5\x18\x19\b\x04\x12\busername0\x01@\x01x\x03\xe0\x01\x01\xc2\x02\x01\x04\x12_\n" +
+	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\"\"\x8a\xb5\x18\x1b\b\x04\x12\busername@\x01p\x03\x9a\x01\busername\x90\x02\x01\x12b\n" +
+	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x1b\x8a\xb5\x18\x17\b\x04\x12\busername(\x01@\x01\xd8\x01\x01\xc2\x02\x01\x04\x12g\n" +
 	"\rCheckChatName\x12\x1d.kith.v1.CheckChatNameRequest\x1a\x1e.kith.v1.CheckChatNameResponse\"\x17\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\rClaimChatName\x12\x1d.kith.v1.ClaimChatNameRequest\x1a\x1e.kith.v1.ClaimChatNameResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12T\n" +
@@ -1251,7 +1270,8 @@ const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\vReplaceName\x12\x1b.kith.v1.ReplaceNameRequest\x1a\x1c.kith.v1.ReplaceNameResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12T\n" +
 	"\vNameDropped\x12\x1b.kith.v1.NameDroppedRequest\x1a\x1c.kith.v1.NameDroppedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01Bc\xaa\xb6\x18G\n" +
+	"\rcustom fields\x1a%дополнительные поля\"\x0f自定义字段Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_users_profiles_profiles_proto_rawDescOnce sync.Once
@@ -1290,37 +1310,40 @@ var file_actors_feature_users_profiles_profiles_proto_goTypes = []any{
 	(*ProfileChanged)(nil),        // 20: kith.v1.ProfileChanged
 	(*Profile)(nil),               // 21: kith.v1.Profile
 	(*NameOwner)(nil),             // 22: kith.v1.NameOwner
-	(*Credential)(nil),            // 23: kith.v1.Credential
-	(*SignUpInvitation)(nil),      // 24: kith.v1.SignUpInvitation
+	(*CustomField)(nil),           // 23: kith.v1.CustomField
+	(*Credential)(nil),            // 24: kith.v1.Credential
+	(*SignUpInvitation)(nil),      // 25: kith.v1.SignUpInvitation
 }
 var file_actors_feature_users_profiles_profiles_proto_depIdxs = []int32{
-	23, // 0: kith.v1.SignUpByNameRequest.password:type_name -> kith.v1.Credential
-	24, // 1: kith.v1.SignUpByNameRequest.invitation:type_name -> kith.v1.SignUpInvitation
-	0,  // 2: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
-	2,  // 3: kith.v1.Profiles.ClaimName:input_type -> kith.v1.ClaimNameRequest
-	4,  // 4: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
-	6,  // 5: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
-	12, // 6: kith.v1.Profiles.SignUp:input_type -> kith.v1.SignUpByNameRequest
-	8,  // 7: kith.v1.Profiles.CheckChatName:input_type -> kith.v1.CheckChatNameRequest
-	10, // 8: kith.v1.Profiles.ClaimChatName:input_type -> kith.v1.ClaimChatNameRequest
-	14, // 9: kith.v1.Profiles.NameClaimed:input_type -> kith.v1.NameClaimedRequest
-	16, // 10: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
-	18, // 11: kith.v1.Profiles.NameDropped:input_type -> kith.v1.NameDroppedRequest
-	1,  // 12: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
-	3,  // 13: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
-	5,  // 14: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
-	7,  // 15: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
-	13, // 16: kith.v1.Profiles.SignUp:output_type -> kith.v1.SignUpByNameResponse
-	9,  // 17: kith.v1.Profiles.CheckChatName:output_type -> kith.v1.CheckChatNameResponse
-	11, // 18: kith.v1.Profiles.ClaimChatName:output_type -> kith.v1.ClaimChatNameResponse
-	15, // 19: kith.v1.Profiles.NameClaimed:output_type -> kith.v1.NameClaimedResponse
-	17, // 20: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
-	19, // 21: kith.v1.Profiles.NameDropped:output_type -> kith.v1.NameDroppedResponse
-	12, // [12:22] is the sub-list for method output_type
-	2,  // [2:12] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	23, // 0: kith.v1.ChangeProfileRequest.custom_fields:type_name -> kith.v1.CustomField
+	24, // 1: kith.v1.SignUpByNameRequest.password:type_name -> kith.v1.Credential
+	25, // 2: kith.v1.SignUpByNameRequest.invitation:type_name -> kith.v1.SignUpInvitation
+	23, // 3: kith.v1.Profile.custom_fields:type_name -> kith.v1.CustomField
+	0,  // 4: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
+	2,  // 5: kith.v1.Profiles.ClaimName:input_type -> kith.v1.ClaimNameRequest
+	4,  // 6: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
+	6,  // 7: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
+	12, // 8: kith.v1.Profiles.SignUp:input_type -> kith.v1.SignUpByNameRequest
+	8,  // 9: kith.v1.Profiles.CheckChatName:input_type -> kith.v1.CheckChatNameRequest
+	10, // 10: kith.v1.Profiles.ClaimChatName:input_type -> kith.v1.ClaimChatNameRequest
+	14, // 11: kith.v1.Profiles.NameClaimed:input_type -> kith.v1.NameClaimedRequest
+	16, // 12: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
+	18, // 13: kith.v1.Profiles.NameDropped:input_type -> kith.v1.NameDroppedRequest
+	1,  // 14: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
+	3,  // 15: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
+	5,  // 16: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
+	7,  // 17: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
+	13, // 18: kith.v1.Profiles.SignUp:output_type -> kith.v1.SignUpByNameResponse
+	9,  // 19: kith.v1.Profiles.CheckChatName:output_type -> kith.v1.CheckChatNameResponse
+	11, // 20: kith.v1.Profiles.ClaimChatName:output_type -> kith.v1.ClaimChatNameResponse
+	15, // 21: kith.v1.Profiles.NameClaimed:output_type -> kith.v1.NameClaimedResponse
+	17, // 22: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
+	19, // 23: kith.v1.Profiles.NameDropped:output_type -> kith.v1.NameDroppedResponse
+	14, // [14:24] is the sub-list for method output_type
+	4,  // [4:14] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_users_profiles_profiles_proto_init() }
@@ -1329,6 +1352,7 @@ func file_actors_feature_users_profiles_profiles_proto_init() {
 		return
 	}
 	file_actors_feature_identity_signin_signin_proto_init()
+	file_actors_feature_users_people_people_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_user_security_proto_init()
 	file_actors_feature_users_profiles_profiles_proto_msgTypes[0].OneofWrappers = []any{}

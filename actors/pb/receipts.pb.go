@@ -898,7 +898,8 @@ type DialogSummaryResponse struct {
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // The time of the last message in Unix milliseconds, or 0 if there is none.
 	Unread        uint32                 `protobuf:"varint,3,opt,name=unread,proto3" json:"unread,omitempty"`
 	Mentions      uint32                 `protobuf:"varint,4,opt,name=mentions,proto3" json:"mentions,omitempty"`
-	Deleted       bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"` // As in DialogState.
+	Deleted       bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`                        // As in DialogState.
+	CustomType    string                 `protobuf:"bytes,6,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"` // As in ChatDetails. Set only with `count`, for a current member.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -966,6 +967,13 @@ func (x *DialogSummaryResponse) GetDeleted() bool {
 		return x.Deleted
 	}
 	return false
+}
+
+func (x *DialogSummaryResponse) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
+	}
+	return ""
 }
 
 type StateRequest struct {
@@ -1191,8 +1199,11 @@ type DialogInfo struct {
 	SlowModeSeconds uint32        `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt.
 	Encrypted       bool          `protobuf:"varint,14,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted.
 	Bots            uint32        `protobuf:"varint,63,opt,name=bots,proto3" json:"bots,omitempty"`                                                // The number of bots in a direct conversation or group. If there are any, call Bots.Menu.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The app's data, such as the external ID, custom type and metadata. Absent if there is none. GroupChanged carries
+	// each change.
+	Details       *ChatDetails `protobuf:"bytes,16,opt,name=details,proto3" json:"details,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DialogInfo) Reset() {
@@ -1356,6 +1367,13 @@ func (x *DialogInfo) GetBots() uint32 {
 		return x.Bots
 	}
 	return 0
+}
+
+func (x *DialogInfo) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
 }
 
 // DialogState is the state of a conversation for one member.
@@ -1917,13 +1935,15 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x04R\x05until\x12\x14\n" +
-	"\x05count\x18\x04 \x01(\bR\x05count\"\x8f\x01\n" +
+	"\x05count\x18\x04 \x01(\bR\x05count\"\xb0\x01\n" +
 	"\x15DialogSummaryResponse\x12\x18\n" +
 	"\achanged\x18\x01 \x01(\bR\achanged\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06unread\x18\x03 \x01(\rR\x06unread\x12\x1a\n" +
 	"\bmentions\x18\x04 \x01(\rR\bmentions\x12\x18\n" +
-	"\adeleted\x18\x05 \x01(\bR\adeleted\"\x9c\x01\n" +
+	"\adeleted\x18\x05 \x01(\bR\adeleted\x12\x1f\n" +
+	"\vcustom_type\x18\x06 \x01(\tR\n" +
+	"customType\"\x9c\x01\n" +
 	"\fStateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
@@ -1939,7 +1959,7 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
 	"\x02at\x18\b \x01(\x03R\x02at\x12+\n" +
-	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xfb\x04\n" +
+	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xab\x05\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1963,7 +1983,8 @@ const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\rcustom_rights\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\fcustomRights\x12*\n" +
 	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\x12\x1c\n" +
 	"\tencrypted\x18\x0e \x01(\bR\tencrypted\x12\x12\n" +
-	"\x04bots\x18? \x01(\rR\x04bots\"\x8e\x03\n" +
+	"\x04bots\x18? \x01(\rR\x04bots\x12.\n" +
+	"\adetails\x18\x10 \x01(\v2\x14.kith.v1.ChatDetailsR\adetails\"\x8e\x03\n" +
 	"\vDialogState\x12\"\n" +
 	"\x04last\x18\x01 \x01(\v2\x0e.kith.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
@@ -2067,6 +2088,7 @@ var file_actors_feature_messaging_receipts_receipts_proto_goTypes = []any{
 	(Role)(0),                     // 30: kith.v1.Role
 	(*Permissions)(nil),           // 31: kith.v1.Permissions
 	(*MemberRights)(nil),          // 32: kith.v1.MemberRights
+	(*ChatDetails)(nil),           // 33: kith.v1.ChatDetails
 }
 var file_actors_feature_messaging_receipts_receipts_proto_depIdxs = []int32{
 	21, // 0: kith.v1.StateResponse.state:type_name -> kith.v1.DialogState
@@ -2076,32 +2098,33 @@ var file_actors_feature_messaging_receipts_receipts_proto_depIdxs = []int32{
 	30, // 4: kith.v1.DialogInfo.role:type_name -> kith.v1.Role
 	31, // 5: kith.v1.DialogInfo.permissions:type_name -> kith.v1.Permissions
 	32, // 6: kith.v1.DialogInfo.custom_rights:type_name -> kith.v1.MemberRights
-	28, // 7: kith.v1.DialogState.last:type_name -> kith.v1.Event
-	0,  // 8: kith.v1.Receipts.MarkRead:input_type -> kith.v1.MarkReadRequest
-	2,  // 9: kith.v1.Receipts.MarkDelivered:input_type -> kith.v1.MarkDeliveredRequest
-	4,  // 10: kith.v1.Receipts.Readers:input_type -> kith.v1.ReadersRequest
-	6,  // 11: kith.v1.Receipts.ReadThrough:input_type -> kith.v1.ReadThroughRequest
-	8,  // 12: kith.v1.Receipts.SetSharing:input_type -> kith.v1.SetSharingRequest
-	10, // 13: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
-	12, // 14: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
-	14, // 15: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
-	16, // 16: kith.v1.Receipts.Summary:input_type -> kith.v1.DialogSummaryRequest
-	18, // 17: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
-	1,  // 18: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
-	3,  // 19: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
-	5,  // 20: kith.v1.Receipts.Readers:output_type -> kith.v1.ReadersResponse
-	7,  // 21: kith.v1.Receipts.ReadThrough:output_type -> kith.v1.ReadThroughResponse
-	9,  // 22: kith.v1.Receipts.SetSharing:output_type -> kith.v1.SetSharingResponse
-	11, // 23: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
-	13, // 24: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
-	15, // 25: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
-	17, // 26: kith.v1.Receipts.Summary:output_type -> kith.v1.DialogSummaryResponse
-	19, // 27: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
-	18, // [18:28] is the sub-list for method output_type
-	8,  // [8:18] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	33, // 7: kith.v1.DialogInfo.details:type_name -> kith.v1.ChatDetails
+	28, // 8: kith.v1.DialogState.last:type_name -> kith.v1.Event
+	0,  // 9: kith.v1.Receipts.MarkRead:input_type -> kith.v1.MarkReadRequest
+	2,  // 10: kith.v1.Receipts.MarkDelivered:input_type -> kith.v1.MarkDeliveredRequest
+	4,  // 11: kith.v1.Receipts.Readers:input_type -> kith.v1.ReadersRequest
+	6,  // 12: kith.v1.Receipts.ReadThrough:input_type -> kith.v1.ReadThroughRequest
+	8,  // 13: kith.v1.Receipts.SetSharing:input_type -> kith.v1.SetSharingRequest
+	10, // 14: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
+	12, // 15: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
+	14, // 16: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
+	16, // 17: kith.v1.Receipts.Summary:input_type -> kith.v1.DialogSummaryRequest
+	18, // 18: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
+	1,  // 19: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
+	3,  // 20: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
+	5,  // 21: kith.v1.Receipts.Readers:output_type -> kith.v1.ReadersResponse
+	7,  // 22: kith.v1.Receipts.ReadThrough:output_type -> kith.v1.ReadThroughResponse
+	9,  // 23: kith.v1.Receipts.SetSharing:output_type -> kith.v1.SetSharingResponse
+	11, // 24: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
+	13, // 25: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
+	15, // 26: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
+	17, // 27: kith.v1.Receipts.Summary:output_type -> kith.v1.DialogSummaryResponse
+	19, // 28: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
+	19, // [19:29] is the sub-list for method output_type
+	9,  // [9:19] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messaging_receipts_receipts_proto_init() }

@@ -23,9 +23,17 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CreateUserRequest has the profile fields of ChangeProfileRequest, with the same rules. They come from your backend,
+// so the webhook does not check them.
 type CreateUserRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	// Required with any other field, unless the user has one.
+	FirstName *string `protobuf:"bytes,2,opt,name=first_name,json=firstName,proto3,oneof" json:"first_name,omitempty"`
+	LastName  *string `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3,oneof" json:"last_name,omitempty"`
+	// An image's URL, at most 512 bytes. The server never fetches it.
+	Avatar        *string        `protobuf:"bytes,4,opt,name=avatar,proto3,oneof" json:"avatar,omitempty"`
+	CustomFields  []*CustomField `protobuf:"bytes,5,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -65,6 +73,34 @@ func (x *CreateUserRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *CreateUserRequest) GetFirstName() string {
+	if x != nil && x.FirstName != nil {
+		return *x.FirstName
+	}
+	return ""
+}
+
+func (x *CreateUserRequest) GetLastName() string {
+	if x != nil && x.LastName != nil {
+		return *x.LastName
+	}
+	return ""
+}
+
+func (x *CreateUserRequest) GetAvatar() string {
+	if x != nil && x.Avatar != nil {
+		return *x.Avatar
+	}
+	return ""
+}
+
+func (x *CreateUserRequest) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
 }
 
 type CreateUserResponse struct {
@@ -164,7 +200,11 @@ type GetUserResponse struct {
 	SuspendedFor string `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"`
 	FirstName    string `protobuf:"bytes,90,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	// Sorted by key.
-	Metadata      []*UserAttribute `protobuf:"bytes,91,rep,name=metadata,proto3" json:"metadata,omitempty"`
+	Metadata []*UserAttribute `protobuf:"bytes,91,rep,name=metadata,proto3" json:"metadata,omitempty"`
+	LastName string           `protobuf:"bytes,4,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
+	Avatar   string           `protobuf:"bytes,5,opt,name=avatar,proto3" json:"avatar,omitempty"`
+	// Sorted by key.
+	CustomFields  []*CustomField `protobuf:"bytes,6,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -230,6 +270,27 @@ func (x *GetUserResponse) GetFirstName() string {
 func (x *GetUserResponse) GetMetadata() []*UserAttribute {
 	if x != nil {
 		return x.Metadata
+	}
+	return nil
+}
+
+func (x *GetUserResponse) GetLastName() string {
+	if x != nil {
+		return x.LastName
+	}
+	return ""
+}
+
+func (x *GetUserResponse) GetAvatar() string {
+	if x != nil {
+		return x.Avatar
+	}
+	return ""
+}
+
+func (x *GetUserResponse) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
 	}
 	return nil
 }
@@ -784,13 +845,22 @@ var File_kith_api_v1_backend_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x19kith/api/v1/backend.proto\x12\vkith.api.v1\x1a\x1bkith/api/v1/directory.proto\",\n" +
+	"\x19kith/api/v1/backend.proto\x12\vkith.api.v1\x1a\x1bkith/api/v1/directory.proto\x1a\x18kith/api/v1/people.proto\"\xf6\x01\n" +
 	"\x11CreateUserRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\".\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\"\n" +
+	"\n" +
+	"first_name\x18\x02 \x01(\tH\x00R\tfirstName\x88\x01\x01\x12 \n" +
+	"\tlast_name\x18\x03 \x01(\tH\x01R\blastName\x88\x01\x01\x12\x1b\n" +
+	"\x06avatar\x18\x04 \x01(\tH\x02R\x06avatar\x88\x01\x01\x12=\n" +
+	"\rcustom_fields\x18\x05 \x03(\v2\x18.kith.api.v1.CustomFieldR\fcustomFieldsB\r\n" +
+	"\v_first_nameB\f\n" +
+	"\n" +
+	"_last_nameB\t\n" +
+	"\a_avatar\".\n" +
 	"\x12CreateUserResponse\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\")\n" +
 	"\x0eGetUserRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xc4\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xb8\x02\n" +
 	"\x0fGetUserResponse\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x01 \x01(\x03R\tcreatedAt\x12\x16\n" +
@@ -798,7 +868,10 @@ const file_kith_api_v1_backend_proto_rawDesc = "" +
 	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\x12\x1d\n" +
 	"\n" +
 	"first_name\x18Z \x01(\tR\tfirstName\x126\n" +
-	"\bmetadata\x18[ \x03(\v2\x1a.kith.api.v1.UserAttributeR\bmetadata\"e\n" +
+	"\bmetadata\x18[ \x03(\v2\x1a.kith.api.v1.UserAttributeR\bmetadata\x12\x1b\n" +
+	"\tlast_name\x18\x04 \x01(\tR\blastName\x12\x16\n" +
+	"\x06avatar\x18\x05 \x01(\tR\x06avatar\x12=\n" +
+	"\rcustom_fields\x18\x06 \x03(\v2\x18.kith.api.v1.CustomFieldR\fcustomFields\"e\n" +
 	"\x16SetUserPasswordRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpassword\x18\x02 \x01(\tR\bpassword\x12\x16\n" +
@@ -874,33 +947,36 @@ var file_kith_api_v1_backend_proto_goTypes = []any{
 	(*ReinstateUserResponse)(nil),   // 12: kith.api.v1.ReinstateUserResponse
 	(*UserTokenRequest)(nil),        // 13: kith.api.v1.UserTokenRequest
 	(*UserTokenResponse)(nil),       // 14: kith.api.v1.UserTokenResponse
-	(*ListUsersRequest)(nil),        // 15: kith.api.v1.ListUsersRequest
-	(*ListUsersResponse)(nil),       // 16: kith.api.v1.ListUsersResponse
+	(*CustomField)(nil),             // 15: kith.api.v1.CustomField
+	(*ListUsersRequest)(nil),        // 16: kith.api.v1.ListUsersRequest
+	(*ListUsersResponse)(nil),       // 17: kith.api.v1.ListUsersResponse
 }
 var file_kith_api_v1_backend_proto_depIdxs = []int32{
-	8,  // 0: kith.api.v1.GetUserResponse.metadata:type_name -> kith.api.v1.UserAttribute
-	8,  // 1: kith.api.v1.SetUserMetadataRequest.attributes:type_name -> kith.api.v1.UserAttribute
-	0,  // 2: kith.api.v1.Users.Create:input_type -> kith.api.v1.CreateUserRequest
-	15, // 3: kith.api.v1.Users.List:input_type -> kith.api.v1.ListUsersRequest
-	2,  // 4: kith.api.v1.Users.Get:input_type -> kith.api.v1.GetUserRequest
-	9,  // 5: kith.api.v1.Users.Suspend:input_type -> kith.api.v1.SuspendUserRequest
-	11, // 6: kith.api.v1.Users.Reinstate:input_type -> kith.api.v1.ReinstateUserRequest
-	13, // 7: kith.api.v1.Users.Token:input_type -> kith.api.v1.UserTokenRequest
-	4,  // 8: kith.api.v1.Users.SetPassword:input_type -> kith.api.v1.SetUserPasswordRequest
-	6,  // 9: kith.api.v1.Users.SetMetadata:input_type -> kith.api.v1.SetUserMetadataRequest
-	1,  // 10: kith.api.v1.Users.Create:output_type -> kith.api.v1.CreateUserResponse
-	16, // 11: kith.api.v1.Users.List:output_type -> kith.api.v1.ListUsersResponse
-	3,  // 12: kith.api.v1.Users.Get:output_type -> kith.api.v1.GetUserResponse
-	10, // 13: kith.api.v1.Users.Suspend:output_type -> kith.api.v1.SuspendUserResponse
-	12, // 14: kith.api.v1.Users.Reinstate:output_type -> kith.api.v1.ReinstateUserResponse
-	14, // 15: kith.api.v1.Users.Token:output_type -> kith.api.v1.UserTokenResponse
-	5,  // 16: kith.api.v1.Users.SetPassword:output_type -> kith.api.v1.SetUserPasswordResponse
-	7,  // 17: kith.api.v1.Users.SetMetadata:output_type -> kith.api.v1.SetUserMetadataResponse
-	10, // [10:18] is the sub-list for method output_type
-	2,  // [2:10] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	15, // 0: kith.api.v1.CreateUserRequest.custom_fields:type_name -> kith.api.v1.CustomField
+	8,  // 1: kith.api.v1.GetUserResponse.metadata:type_name -> kith.api.v1.UserAttribute
+	15, // 2: kith.api.v1.GetUserResponse.custom_fields:type_name -> kith.api.v1.CustomField
+	8,  // 3: kith.api.v1.SetUserMetadataRequest.attributes:type_name -> kith.api.v1.UserAttribute
+	0,  // 4: kith.api.v1.Users.Create:input_type -> kith.api.v1.CreateUserRequest
+	16, // 5: kith.api.v1.Users.List:input_type -> kith.api.v1.ListUsersRequest
+	2,  // 6: kith.api.v1.Users.Get:input_type -> kith.api.v1.GetUserRequest
+	9,  // 7: kith.api.v1.Users.Suspend:input_type -> kith.api.v1.SuspendUserRequest
+	11, // 8: kith.api.v1.Users.Reinstate:input_type -> kith.api.v1.ReinstateUserRequest
+	13, // 9: kith.api.v1.Users.Token:input_type -> kith.api.v1.UserTokenRequest
+	4,  // 10: kith.api.v1.Users.SetPassword:input_type -> kith.api.v1.SetUserPasswordRequest
+	6,  // 11: kith.api.v1.Users.SetMetadata:input_type -> kith.api.v1.SetUserMetadataRequest
+	1,  // 12: kith.api.v1.Users.Create:output_type -> kith.api.v1.CreateUserResponse
+	17, // 13: kith.api.v1.Users.List:output_type -> kith.api.v1.ListUsersResponse
+	3,  // 14: kith.api.v1.Users.Get:output_type -> kith.api.v1.GetUserResponse
+	10, // 15: kith.api.v1.Users.Suspend:output_type -> kith.api.v1.SuspendUserResponse
+	12, // 16: kith.api.v1.Users.Reinstate:output_type -> kith.api.v1.ReinstateUserResponse
+	14, // 17: kith.api.v1.Users.Token:output_type -> kith.api.v1.UserTokenResponse
+	5,  // 18: kith.api.v1.Users.SetPassword:output_type -> kith.api.v1.SetUserPasswordResponse
+	7,  // 19: kith.api.v1.Users.SetMetadata:output_type -> kith.api.v1.SetUserMetadataResponse
+	12, // [12:20] is the sub-list for method output_type
+	4,  // [4:12] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_backend_proto_init() }
@@ -909,6 +985,8 @@ func file_kith_api_v1_backend_proto_init() {
 		return
 	}
 	file_kith_api_v1_directory_proto_init()
+	file_kith_api_v1_people_proto_init()
+	file_kith_api_v1_backend_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -886,8 +886,15 @@ type ChatDetails struct {
 	Description *string `protobuf:"bytes,1,opt,name=description,proto3,oneof" json:"description,omitempty"`
 	// Up to 1,024 bytes. The server never fetches it.
 	AvatarUrl *string `protobuf:"bytes,2,opt,name=avatar_url,json=avatarUrl,proto3,oneof" json:"avatar_url,omitempty"`
-	// Up to 8 KiB of text in any format, such as JSON.
-	Metadata      *string `protobuf:"bytes,3,opt,name=metadata,proto3,oneof" json:"metadata,omitempty"`
+	// Up to 8 KiB of text in any format. JSON can be nested 32 levels deep. It comes with every item of the chat list, so
+	// keep it small.
+	Metadata *string `protobuf:"bytes,3,opt,name=metadata,proto3,oneof" json:"metadata,omitempty"`
+	// The group's ID in your app, such as "booking:1042": 1 to 128 bytes of printable UTF-8, without spaces. Only a
+	// server key can set it, and only in Groups.Create. It is case-sensitive, unique in the tenant, and never changes.
+	ExternalId *string `protobuf:"bytes,4,opt,name=external_id,json=externalId,proto3,oneof" json:"external_id,omitempty"`
+	// The kind of chat in your app, such as "booking" or "support": up to 64 bytes of printable UTF-8, without spaces.
+	// Only a server key can change it. Dialogs.List can filter and count by it.
+	CustomType    *string `protobuf:"bytes,5,opt,name=custom_type,json=customType,proto3,oneof" json:"custom_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -939,6 +946,20 @@ func (x *ChatDetails) GetAvatarUrl() string {
 func (x *ChatDetails) GetMetadata() string {
 	if x != nil && x.Metadata != nil {
 		return *x.Metadata
+	}
+	return ""
+}
+
+func (x *ChatDetails) GetExternalId() string {
+	if x != nil && x.ExternalId != nil {
+		return *x.ExternalId
+	}
+	return ""
+}
+
+func (x *ChatDetails) GetCustomType() string {
+	if x != nil && x.CustomType != nil {
+		return *x.CustomType
 	}
 	return ""
 }
@@ -1110,15 +1131,21 @@ const file_kith_api_v1_conversation_proto_rawDesc = "" +
 	"\n" +
 	"\x06LISTED\x10\x02\x12\n" +
 	"\n" +
-	"\x06PUBLIC\x10\x03\"\xa5\x01\n" +
+	"\x06PUBLIC\x10\x03\"\x91\x02\n" +
 	"\vChatDetails\x12%\n" +
 	"\vdescription\x18\x01 \x01(\tH\x00R\vdescription\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"avatar_url\x18\x02 \x01(\tH\x01R\tavatarUrl\x88\x01\x01\x12\x1f\n" +
-	"\bmetadata\x18\x03 \x01(\tH\x02R\bmetadata\x88\x01\x01B\x0e\n" +
+	"\bmetadata\x18\x03 \x01(\tH\x02R\bmetadata\x88\x01\x01\x12$\n" +
+	"\vexternal_id\x18\x04 \x01(\tH\x03R\n" +
+	"externalId\x88\x01\x01\x12$\n" +
+	"\vcustom_type\x18\x05 \x01(\tH\x04R\n" +
+	"customType\x88\x01\x01B\x0e\n" +
 	"\f_descriptionB\r\n" +
 	"\v_avatar_urlB\v\n" +
-	"\t_metadata\"\xed\x01\n" +
+	"\t_metadataB\x0e\n" +
+	"\f_external_idB\x0e\n" +
+	"\f_custom_type\"\xed\x01\n" +
 	"\vPermissions\x12%\n" +
 	"\x04send\x18\x01 \x01(\x0e2\x11.kith.api.v1.RoleR\x04send\x12)\n" +
 	"\x06invite\x18\x02 \x01(\x0e2\x11.kith.api.v1.RoleR\x06invite\x122\n" +

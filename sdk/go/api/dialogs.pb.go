@@ -45,7 +45,12 @@ type ListDialogsRequest struct {
 	// accepted. Overrides `archived`.
 	Requests bool `protobuf:"varint,7,opt,name=requests,proto3" json:"requests,omitempty"`
 	// Return only hidden dialogs, whether or not they are archived.
-	Hidden        bool `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	Hidden bool `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	// Return only dialogs with this `custom_type` in their ChatDetails. `totals` then counts only those. An empty string
+	// selects the dialogs without a type.
+	CustomType *string `protobuf:"bytes,9,opt,name=custom_type,json=customType,proto3,oneof" json:"custom_type,omitempty"`
+	// Include the unread totals of each custom type, for example for the badges of tabs. They ignore `custom_type`.
+	TotalsByType  bool `protobuf:"varint,10,opt,name=totals_by_type,json=totalsByType,proto3" json:"totals_by_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -136,6 +141,20 @@ func (x *ListDialogsRequest) GetHidden() bool {
 	return false
 }
 
+func (x *ListDialogsRequest) GetCustomType() string {
+	if x != nil && x.CustomType != nil {
+		return *x.CustomType
+	}
+	return ""
+}
+
+func (x *ListDialogsRequest) GetTotalsByType() bool {
+	if x != nil {
+		return x.TotalsByType
+	}
+	return false
+}
+
 // ListDialogsResponse may contain fewer dialogs than the limit, or none. Only an empty cursor
 // means that there are no more.
 type ListDialogsResponse struct {
@@ -149,7 +168,9 @@ type ListDialogsResponse struct {
 	People []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
 	// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
 	// Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
-	Partial       bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	// If `totals_by_type` was requested, the first 100 types that have anything unread, sorted by type.
+	TotalsByType  []*CustomTypeTotals `protobuf:"bytes,6,rep,name=totals_by_type,json=totalsByType,proto3" json:"totals_by_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +240,67 @@ func (x *ListDialogsResponse) GetPartial() bool {
 	return false
 }
 
+func (x *ListDialogsResponse) GetTotalsByType() []*CustomTypeTotals {
+	if x != nil {
+		return x.TotalsByType
+	}
+	return nil
+}
+
+// CustomTypeTotals contains the unread totals of the dialogs with one custom type.
+type CustomTypeTotals struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the dialogs without a type.
+	CustomType    string        `protobuf:"bytes,1,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`
+	Totals        *UnreadTotals `protobuf:"bytes,2,opt,name=totals,proto3" json:"totals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CustomTypeTotals) Reset() {
+	*x = CustomTypeTotals{}
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CustomTypeTotals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CustomTypeTotals) ProtoMessage() {}
+
+func (x *CustomTypeTotals) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CustomTypeTotals.ProtoReflect.Descriptor instead.
+func (*CustomTypeTotals) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CustomTypeTotals) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
+	}
+	return ""
+}
+
+func (x *CustomTypeTotals) GetTotals() *UnreadTotals {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
 type DialogItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -243,7 +325,7 @@ type DialogItem struct {
 
 func (x *DialogItem) Reset() {
 	*x = DialogItem{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[2]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +337,7 @@ func (x *DialogItem) String() string {
 func (*DialogItem) ProtoMessage() {}
 
 func (x *DialogItem) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[2]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +350,7 @@ func (x *DialogItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogItem.ProtoReflect.Descriptor instead.
 func (*DialogItem) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{2}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *DialogItem) GetConversationId() uint64 {
@@ -349,7 +431,7 @@ type UnreadTotals struct {
 
 func (x *UnreadTotals) Reset() {
 	*x = UnreadTotals{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[3]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -361,7 +443,7 @@ func (x *UnreadTotals) String() string {
 func (*UnreadTotals) ProtoMessage() {}
 
 func (x *UnreadTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[3]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -374,7 +456,7 @@ func (x *UnreadTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadTotals.ProtoReflect.Descriptor instead.
 func (*UnreadTotals) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{3}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UnreadTotals) GetUnread() uint64 {
@@ -438,7 +520,7 @@ type DialogSettings struct {
 
 func (x *DialogSettings) Reset() {
 	*x = DialogSettings{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[4]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +532,7 @@ func (x *DialogSettings) String() string {
 func (*DialogSettings) ProtoMessage() {}
 
 func (x *DialogSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[4]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +545,7 @@ func (x *DialogSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSettings.ProtoReflect.Descriptor instead.
 func (*DialogSettings) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{4}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DialogSettings) GetPinned() uint32 {
@@ -523,7 +605,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[5]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -535,7 +617,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[5]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -548,7 +630,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{5}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Draft) GetText() string {
@@ -599,7 +681,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[6]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +693,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[6]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +706,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{6}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncRequest) GetToken() string {
@@ -680,7 +762,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[7]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +774,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[7]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +787,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{7}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncResponse) GetToken() string {
@@ -789,7 +871,7 @@ type SyncedDialog struct {
 
 func (x *SyncedDialog) Reset() {
 	*x = SyncedDialog{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[8]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +883,7 @@ func (x *SyncedDialog) String() string {
 func (*SyncedDialog) ProtoMessage() {}
 
 func (x *SyncedDialog) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[8]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +896,7 @@ func (x *SyncedDialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncedDialog.ProtoReflect.Descriptor instead.
 func (*SyncedDialog) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{8}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SyncedDialog) GetDialog() *DialogItem {
@@ -879,7 +961,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[9]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +973,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[9]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +986,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{9}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetPinnedRequest) GetRequestId() string {
@@ -936,7 +1018,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[10]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1030,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[10]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1043,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{10}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{11}
 }
 
 type SetMutedRequest struct {
@@ -976,7 +1058,7 @@ type SetMutedRequest struct {
 
 func (x *SetMutedRequest) Reset() {
 	*x = SetMutedRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[11]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1070,7 @@ func (x *SetMutedRequest) String() string {
 func (*SetMutedRequest) ProtoMessage() {}
 
 func (x *SetMutedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[11]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1083,7 @@ func (x *SetMutedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMutedRequest.ProtoReflect.Descriptor instead.
 func (*SetMutedRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{11}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetMutedRequest) GetRequestId() string {
@@ -1033,7 +1115,7 @@ type SetMutedResponse struct {
 
 func (x *SetMutedResponse) Reset() {
 	*x = SetMutedResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[12]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1127,7 @@ func (x *SetMutedResponse) String() string {
 func (*SetMutedResponse) ProtoMessage() {}
 
 func (x *SetMutedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[12]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1140,7 @@ func (x *SetMutedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMutedResponse.ProtoReflect.Descriptor instead.
 func (*SetMutedResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{13}
 }
 
 type SetArchivedRequest struct {
@@ -1072,7 +1154,7 @@ type SetArchivedRequest struct {
 
 func (x *SetArchivedRequest) Reset() {
 	*x = SetArchivedRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[13]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1166,7 @@ func (x *SetArchivedRequest) String() string {
 func (*SetArchivedRequest) ProtoMessage() {}
 
 func (x *SetArchivedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[13]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1179,7 @@ func (x *SetArchivedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetArchivedRequest.ProtoReflect.Descriptor instead.
 func (*SetArchivedRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetArchivedRequest) GetRequestId() string {
@@ -1129,7 +1211,7 @@ type SetArchivedResponse struct {
 
 func (x *SetArchivedResponse) Reset() {
 	*x = SetArchivedResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[14]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1223,7 @@ func (x *SetArchivedResponse) String() string {
 func (*SetArchivedResponse) ProtoMessage() {}
 
 func (x *SetArchivedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[14]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1236,7 @@ func (x *SetArchivedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetArchivedResponse.ProtoReflect.Descriptor instead.
 func (*SetArchivedResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{15}
 }
 
 type SetHiddenRequest struct {
@@ -1168,7 +1250,7 @@ type SetHiddenRequest struct {
 
 func (x *SetHiddenRequest) Reset() {
 	*x = SetHiddenRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[15]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1262,7 @@ func (x *SetHiddenRequest) String() string {
 func (*SetHiddenRequest) ProtoMessage() {}
 
 func (x *SetHiddenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[15]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1275,7 @@ func (x *SetHiddenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHiddenRequest.ProtoReflect.Descriptor instead.
 func (*SetHiddenRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{15}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetHiddenRequest) GetRequestId() string {
@@ -1225,7 +1307,7 @@ type SetHiddenResponse struct {
 
 func (x *SetHiddenResponse) Reset() {
 	*x = SetHiddenResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[16]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1237,7 +1319,7 @@ func (x *SetHiddenResponse) String() string {
 func (*SetHiddenResponse) ProtoMessage() {}
 
 func (x *SetHiddenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[16]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1250,7 +1332,7 @@ func (x *SetHiddenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHiddenResponse.ProtoReflect.Descriptor instead.
 func (*SetHiddenResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{16}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{17}
 }
 
 type SetDraftRequest struct {
@@ -1270,7 +1352,7 @@ type SetDraftRequest struct {
 
 func (x *SetDraftRequest) Reset() {
 	*x = SetDraftRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[17]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1364,7 @@ func (x *SetDraftRequest) String() string {
 func (*SetDraftRequest) ProtoMessage() {}
 
 func (x *SetDraftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[17]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1377,7 @@ func (x *SetDraftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDraftRequest.ProtoReflect.Descriptor instead.
 func (*SetDraftRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{17}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetDraftRequest) GetRequestId() string {
@@ -1348,7 +1430,7 @@ type SetDraftResponse struct {
 
 func (x *SetDraftResponse) Reset() {
 	*x = SetDraftResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[18]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1442,7 @@ func (x *SetDraftResponse) String() string {
 func (*SetDraftResponse) ProtoMessage() {}
 
 func (x *SetDraftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[18]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1455,7 @@ func (x *SetDraftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDraftResponse.ProtoReflect.Descriptor instead.
 func (*SetDraftResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{18}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{19}
 }
 
 type MarkUnreadRequest struct {
@@ -1387,7 +1469,7 @@ type MarkUnreadRequest struct {
 
 func (x *MarkUnreadRequest) Reset() {
 	*x = MarkUnreadRequest{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[19]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1399,7 +1481,7 @@ func (x *MarkUnreadRequest) String() string {
 func (*MarkUnreadRequest) ProtoMessage() {}
 
 func (x *MarkUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[19]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1412,7 +1494,7 @@ func (x *MarkUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkUnreadRequest.ProtoReflect.Descriptor instead.
 func (*MarkUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{19}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MarkUnreadRequest) GetRequestId() string {
@@ -1444,7 +1526,7 @@ type MarkUnreadResponse struct {
 
 func (x *MarkUnreadResponse) Reset() {
 	*x = MarkUnreadResponse{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[20]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1456,7 +1538,7 @@ func (x *MarkUnreadResponse) String() string {
 func (*MarkUnreadResponse) ProtoMessage() {}
 
 func (x *MarkUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[20]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1469,7 +1551,7 @@ func (x *MarkUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkUnreadResponse.ProtoReflect.Descriptor instead.
 func (*MarkUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{20}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{21}
 }
 
 // DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
@@ -1488,7 +1570,7 @@ type DialogJoined struct {
 
 func (x *DialogJoined) Reset() {
 	*x = DialogJoined{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[21]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1582,7 @@ func (x *DialogJoined) String() string {
 func (*DialogJoined) ProtoMessage() {}
 
 func (x *DialogJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[21]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1595,7 @@ func (x *DialogJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoined.ProtoReflect.Descriptor instead.
 func (*DialogJoined) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{21}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DialogJoined) GetConversationId() uint64 {
@@ -1554,7 +1636,7 @@ type DialogLeft struct {
 
 func (x *DialogLeft) Reset() {
 	*x = DialogLeft{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[22]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1648,7 @@ func (x *DialogLeft) String() string {
 func (*DialogLeft) ProtoMessage() {}
 
 func (x *DialogLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[22]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1661,7 @@ func (x *DialogLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeft.ProtoReflect.Descriptor instead.
 func (*DialogLeft) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{22}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DialogLeft) GetConversationId() uint64 {
@@ -1602,7 +1684,7 @@ type MessagesHidden struct {
 
 func (x *MessagesHidden) Reset() {
 	*x = MessagesHidden{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[23]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1696,7 @@ func (x *MessagesHidden) String() string {
 func (*MessagesHidden) ProtoMessage() {}
 
 func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[23]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1709,7 @@ func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesHidden.ProtoReflect.Descriptor instead.
 func (*MessagesHidden) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{23}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MessagesHidden) GetConversationId() uint64 {
@@ -1662,7 +1744,7 @@ type DialogChanged struct {
 
 func (x *DialogChanged) Reset() {
 	*x = DialogChanged{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[24]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1756,7 @@ func (x *DialogChanged) String() string {
 func (*DialogChanged) ProtoMessage() {}
 
 func (x *DialogChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[24]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1769,7 @@ func (x *DialogChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogChanged.ProtoReflect.Descriptor instead.
 func (*DialogChanged) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{24}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DialogChanged) GetConversationId() uint64 {
@@ -1709,7 +1791,7 @@ type Mentioned struct {
 
 func (x *Mentioned) Reset() {
 	*x = Mentioned{}
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[25]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1803,7 @@ func (x *Mentioned) String() string {
 func (*Mentioned) ProtoMessage() {}
 
 func (x *Mentioned) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_dialogs_proto_msgTypes[25]
+	mi := &file_kith_api_v1_dialogs_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1816,7 @@ func (x *Mentioned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentioned.ProtoReflect.Descriptor instead.
 func (*Mentioned) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{25}
+	return file_kith_api_v1_dialogs_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Mentioned) GetConversationId() uint64 {
@@ -1755,7 +1837,7 @@ var File_kith_api_v1_dialogs_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_dialogs_proto_rawDesc = "" +
 	"\n" +
-	"\x19kith/api/v1/dialogs.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\x1a\x1ekith/api/v1/conversation.proto\x1a\x1akith/api/v1/messages.proto\x1a\x18kith/api/v1/people.proto\x1a\x1akith/api/v1/receipts.proto\"\xe5\x01\n" +
+	"\x19kith/api/v1/dialogs.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/common.proto\x1a\x1ekith/api/v1/conversation.proto\x1a\x1akith/api/v1/messages.proto\x1a\x18kith/api/v1/people.proto\x1a\x1akith/api/v1/receipts.proto\"\xc1\x02\n" +
 	"\x12ListDialogsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1a\n" +
@@ -1764,13 +1846,23 @@ const file_kith_api_v1_dialogs_proto_rawDesc = "" +
 	"\x06totals\x18\x05 \x01(\bR\x06totals\x12\x16\n" +
 	"\x06people\x18\x06 \x01(\bR\x06people\x12\x1a\n" +
 	"\brequests\x18\a \x01(\bR\brequests\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"\xde\x01\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hidden\x12$\n" +
+	"\vcustom_type\x18\t \x01(\tH\x00R\n" +
+	"customType\x88\x01\x01\x12$\n" +
+	"\x0etotals_by_type\x18\n" +
+	" \x01(\bR\ftotalsByTypeB\x0e\n" +
+	"\f_custom_type\"\xa3\x02\n" +
 	"\x13ListDialogsResponse\x121\n" +
 	"\adialogs\x18\x01 \x03(\v2\x17.kith.api.v1.DialogItemR\adialogs\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x121\n" +
 	"\x06totals\x18\x03 \x01(\v2\x19.kith.api.v1.UnreadTotalsR\x06totals\x12/\n" +
 	"\x06people\x18\x04 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\x12\x18\n" +
-	"\apartial\x18\x05 \x01(\bR\apartial\"\xb3\x02\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\x12C\n" +
+	"\x0etotals_by_type\x18\x06 \x03(\v2\x1d.kith.api.v1.CustomTypeTotalsR\ftotalsByType\"f\n" +
+	"\x10CustomTypeTotals\x12\x1f\n" +
+	"\vcustom_type\x18\x01 \x01(\tR\n" +
+	"customType\x121\n" +
+	"\x06totals\x18\x02 \x01(\v2\x19.kith.api.v1.UnreadTotalsR\x06totals\"\xb3\x02\n" +
 	"\n" +
 	"DialogItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -1904,78 +1996,81 @@ func file_kith_api_v1_dialogs_proto_rawDescGZIP() []byte {
 	return file_kith_api_v1_dialogs_proto_rawDescData
 }
 
-var file_kith_api_v1_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_kith_api_v1_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_kith_api_v1_dialogs_proto_goTypes = []any{
 	(*ListDialogsRequest)(nil),  // 0: kith.api.v1.ListDialogsRequest
 	(*ListDialogsResponse)(nil), // 1: kith.api.v1.ListDialogsResponse
-	(*DialogItem)(nil),          // 2: kith.api.v1.DialogItem
-	(*UnreadTotals)(nil),        // 3: kith.api.v1.UnreadTotals
-	(*DialogSettings)(nil),      // 4: kith.api.v1.DialogSettings
-	(*Draft)(nil),               // 5: kith.api.v1.Draft
-	(*SyncRequest)(nil),         // 6: kith.api.v1.SyncRequest
-	(*SyncResponse)(nil),        // 7: kith.api.v1.SyncResponse
-	(*SyncedDialog)(nil),        // 8: kith.api.v1.SyncedDialog
-	(*SetPinnedRequest)(nil),    // 9: kith.api.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),   // 10: kith.api.v1.SetPinnedResponse
-	(*SetMutedRequest)(nil),     // 11: kith.api.v1.SetMutedRequest
-	(*SetMutedResponse)(nil),    // 12: kith.api.v1.SetMutedResponse
-	(*SetArchivedRequest)(nil),  // 13: kith.api.v1.SetArchivedRequest
-	(*SetArchivedResponse)(nil), // 14: kith.api.v1.SetArchivedResponse
-	(*SetHiddenRequest)(nil),    // 15: kith.api.v1.SetHiddenRequest
-	(*SetHiddenResponse)(nil),   // 16: kith.api.v1.SetHiddenResponse
-	(*SetDraftRequest)(nil),     // 17: kith.api.v1.SetDraftRequest
-	(*SetDraftResponse)(nil),    // 18: kith.api.v1.SetDraftResponse
-	(*MarkUnreadRequest)(nil),   // 19: kith.api.v1.MarkUnreadRequest
-	(*MarkUnreadResponse)(nil),  // 20: kith.api.v1.MarkUnreadResponse
-	(*DialogJoined)(nil),        // 21: kith.api.v1.DialogJoined
-	(*DialogLeft)(nil),          // 22: kith.api.v1.DialogLeft
-	(*MessagesHidden)(nil),      // 23: kith.api.v1.MessagesHidden
-	(*DialogChanged)(nil),       // 24: kith.api.v1.DialogChanged
-	(*Mentioned)(nil),           // 25: kith.api.v1.Mentioned
-	(*PersonItem)(nil),          // 26: kith.api.v1.PersonItem
-	(*DialogState)(nil),         // 27: kith.api.v1.DialogState
-	(*DialogInfo)(nil),          // 28: kith.api.v1.DialogInfo
-	(Side)(0),                   // 29: kith.api.v1.Side
-	(*TextEntity)(nil),          // 30: kith.api.v1.TextEntity
-	(*Event)(nil),               // 31: kith.api.v1.Event
+	(*CustomTypeTotals)(nil),    // 2: kith.api.v1.CustomTypeTotals
+	(*DialogItem)(nil),          // 3: kith.api.v1.DialogItem
+	(*UnreadTotals)(nil),        // 4: kith.api.v1.UnreadTotals
+	(*DialogSettings)(nil),      // 5: kith.api.v1.DialogSettings
+	(*Draft)(nil),               // 6: kith.api.v1.Draft
+	(*SyncRequest)(nil),         // 7: kith.api.v1.SyncRequest
+	(*SyncResponse)(nil),        // 8: kith.api.v1.SyncResponse
+	(*SyncedDialog)(nil),        // 9: kith.api.v1.SyncedDialog
+	(*SetPinnedRequest)(nil),    // 10: kith.api.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),   // 11: kith.api.v1.SetPinnedResponse
+	(*SetMutedRequest)(nil),     // 12: kith.api.v1.SetMutedRequest
+	(*SetMutedResponse)(nil),    // 13: kith.api.v1.SetMutedResponse
+	(*SetArchivedRequest)(nil),  // 14: kith.api.v1.SetArchivedRequest
+	(*SetArchivedResponse)(nil), // 15: kith.api.v1.SetArchivedResponse
+	(*SetHiddenRequest)(nil),    // 16: kith.api.v1.SetHiddenRequest
+	(*SetHiddenResponse)(nil),   // 17: kith.api.v1.SetHiddenResponse
+	(*SetDraftRequest)(nil),     // 18: kith.api.v1.SetDraftRequest
+	(*SetDraftResponse)(nil),    // 19: kith.api.v1.SetDraftResponse
+	(*MarkUnreadRequest)(nil),   // 20: kith.api.v1.MarkUnreadRequest
+	(*MarkUnreadResponse)(nil),  // 21: kith.api.v1.MarkUnreadResponse
+	(*DialogJoined)(nil),        // 22: kith.api.v1.DialogJoined
+	(*DialogLeft)(nil),          // 23: kith.api.v1.DialogLeft
+	(*MessagesHidden)(nil),      // 24: kith.api.v1.MessagesHidden
+	(*DialogChanged)(nil),       // 25: kith.api.v1.DialogChanged
+	(*Mentioned)(nil),           // 26: kith.api.v1.Mentioned
+	(*PersonItem)(nil),          // 27: kith.api.v1.PersonItem
+	(*DialogState)(nil),         // 28: kith.api.v1.DialogState
+	(*DialogInfo)(nil),          // 29: kith.api.v1.DialogInfo
+	(Side)(0),                   // 30: kith.api.v1.Side
+	(*TextEntity)(nil),          // 31: kith.api.v1.TextEntity
+	(*Event)(nil),               // 32: kith.api.v1.Event
 }
 var file_kith_api_v1_dialogs_proto_depIdxs = []int32{
-	2,  // 0: kith.api.v1.ListDialogsResponse.dialogs:type_name -> kith.api.v1.DialogItem
-	3,  // 1: kith.api.v1.ListDialogsResponse.totals:type_name -> kith.api.v1.UnreadTotals
-	26, // 2: kith.api.v1.ListDialogsResponse.people:type_name -> kith.api.v1.PersonItem
-	4,  // 3: kith.api.v1.DialogItem.settings:type_name -> kith.api.v1.DialogSettings
-	27, // 4: kith.api.v1.DialogItem.state:type_name -> kith.api.v1.DialogState
-	28, // 5: kith.api.v1.DialogItem.info:type_name -> kith.api.v1.DialogInfo
-	29, // 6: kith.api.v1.DialogItem.side:type_name -> kith.api.v1.Side
-	5,  // 7: kith.api.v1.DialogSettings.draft:type_name -> kith.api.v1.Draft
-	30, // 8: kith.api.v1.Draft.entities:type_name -> kith.api.v1.TextEntity
-	8,  // 9: kith.api.v1.SyncResponse.dialogs:type_name -> kith.api.v1.SyncedDialog
-	26, // 10: kith.api.v1.SyncResponse.people:type_name -> kith.api.v1.PersonItem
-	2,  // 11: kith.api.v1.SyncedDialog.dialog:type_name -> kith.api.v1.DialogItem
-	31, // 12: kith.api.v1.SyncedDialog.events:type_name -> kith.api.v1.Event
-	30, // 13: kith.api.v1.SetDraftRequest.entities:type_name -> kith.api.v1.TextEntity
-	29, // 14: kith.api.v1.DialogJoined.side:type_name -> kith.api.v1.Side
-	0,  // 15: kith.api.v1.Dialogs.List:input_type -> kith.api.v1.ListDialogsRequest
-	6,  // 16: kith.api.v1.Dialogs.Sync:input_type -> kith.api.v1.SyncRequest
-	9,  // 17: kith.api.v1.Dialogs.SetPinned:input_type -> kith.api.v1.SetPinnedRequest
-	11, // 18: kith.api.v1.Dialogs.SetMuted:input_type -> kith.api.v1.SetMutedRequest
-	13, // 19: kith.api.v1.Dialogs.SetArchived:input_type -> kith.api.v1.SetArchivedRequest
-	15, // 20: kith.api.v1.Dialogs.SetHidden:input_type -> kith.api.v1.SetHiddenRequest
-	17, // 21: kith.api.v1.Dialogs.SetDraft:input_type -> kith.api.v1.SetDraftRequest
-	19, // 22: kith.api.v1.Dialogs.MarkUnread:input_type -> kith.api.v1.MarkUnreadRequest
-	1,  // 23: kith.api.v1.Dialogs.List:output_type -> kith.api.v1.ListDialogsResponse
-	7,  // 24: kith.api.v1.Dialogs.Sync:output_type -> kith.api.v1.SyncResponse
-	10, // 25: kith.api.v1.Dialogs.SetPinned:output_type -> kith.api.v1.SetPinnedResponse
-	12, // 26: kith.api.v1.Dialogs.SetMuted:output_type -> kith.api.v1.SetMutedResponse
-	14, // 27: kith.api.v1.Dialogs.SetArchived:output_type -> kith.api.v1.SetArchivedResponse
-	16, // 28: kith.api.v1.Dialogs.SetHidden:output_type -> kith.api.v1.SetHiddenResponse
-	18, // 29: kith.api.v1.Dialogs.SetDraft:output_type -> kith.api.v1.SetDraftResponse
-	20, // 30: kith.api.v1.Dialogs.MarkUnread:output_type -> kith.api.v1.MarkUnreadResponse
-	23, // [23:31] is the sub-list for method output_type
-	15, // [15:23] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	3,  // 0: kith.api.v1.ListDialogsResponse.dialogs:type_name -> kith.api.v1.DialogItem
+	4,  // 1: kith.api.v1.ListDialogsResponse.totals:type_name -> kith.api.v1.UnreadTotals
+	27, // 2: kith.api.v1.ListDialogsResponse.people:type_name -> kith.api.v1.PersonItem
+	2,  // 3: kith.api.v1.ListDialogsResponse.totals_by_type:type_name -> kith.api.v1.CustomTypeTotals
+	4,  // 4: kith.api.v1.CustomTypeTotals.totals:type_name -> kith.api.v1.UnreadTotals
+	5,  // 5: kith.api.v1.DialogItem.settings:type_name -> kith.api.v1.DialogSettings
+	28, // 6: kith.api.v1.DialogItem.state:type_name -> kith.api.v1.DialogState
+	29, // 7: kith.api.v1.DialogItem.info:type_name -> kith.api.v1.DialogInfo
+	30, // 8: kith.api.v1.DialogItem.side:type_name -> kith.api.v1.Side
+	6,  // 9: kith.api.v1.DialogSettings.draft:type_name -> kith.api.v1.Draft
+	31, // 10: kith.api.v1.Draft.entities:type_name -> kith.api.v1.TextEntity
+	9,  // 11: kith.api.v1.SyncResponse.dialogs:type_name -> kith.api.v1.SyncedDialog
+	27, // 12: kith.api.v1.SyncResponse.people:type_name -> kith.api.v1.PersonItem
+	3,  // 13: kith.api.v1.SyncedDialog.dialog:type_name -> kith.api.v1.DialogItem
+	32, // 14: kith.api.v1.SyncedDialog.events:type_name -> kith.api.v1.Event
+	31, // 15: kith.api.v1.SetDraftRequest.entities:type_name -> kith.api.v1.TextEntity
+	30, // 16: kith.api.v1.DialogJoined.side:type_name -> kith.api.v1.Side
+	0,  // 17: kith.api.v1.Dialogs.List:input_type -> kith.api.v1.ListDialogsRequest
+	7,  // 18: kith.api.v1.Dialogs.Sync:input_type -> kith.api.v1.SyncRequest
+	10, // 19: kith.api.v1.Dialogs.SetPinned:input_type -> kith.api.v1.SetPinnedRequest
+	12, // 20: kith.api.v1.Dialogs.SetMuted:input_type -> kith.api.v1.SetMutedRequest
+	14, // 21: kith.api.v1.Dialogs.SetArchived:input_type -> kith.api.v1.SetArchivedRequest
+	16, // 22: kith.api.v1.Dialogs.SetHidden:input_type -> kith.api.v1.SetHiddenRequest
+	18, // 23: kith.api.v1.Dialogs.SetDraft:input_type -> kith.api.v1.SetDraftRequest
+	20, // 24: kith.api.v1.Dialogs.MarkUnread:input_type -> kith.api.v1.MarkUnreadRequest
+	1,  // 25: kith.api.v1.Dialogs.List:output_type -> kith.api.v1.ListDialogsResponse
+	8,  // 26: kith.api.v1.Dialogs.Sync:output_type -> kith.api.v1.SyncResponse
+	11, // 27: kith.api.v1.Dialogs.SetPinned:output_type -> kith.api.v1.SetPinnedResponse
+	13, // 28: kith.api.v1.Dialogs.SetMuted:output_type -> kith.api.v1.SetMutedResponse
+	15, // 29: kith.api.v1.Dialogs.SetArchived:output_type -> kith.api.v1.SetArchivedResponse
+	17, // 30: kith.api.v1.Dialogs.SetHidden:output_type -> kith.api.v1.SetHiddenResponse
+	19, // 31: kith.api.v1.Dialogs.SetDraft:output_type -> kith.api.v1.SetDraftResponse
+	21, // 32: kith.api.v1.Dialogs.MarkUnread:output_type -> kith.api.v1.MarkUnreadResponse
+	25, // [25:33] is the sub-list for method output_type
+	17, // [17:25] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_dialogs_proto_init() }
@@ -1988,13 +2083,14 @@ func file_kith_api_v1_dialogs_proto_init() {
 	file_kith_api_v1_messages_proto_init()
 	file_kith_api_v1_people_proto_init()
 	file_kith_api_v1_receipts_proto_init()
+	file_kith_api_v1_dialogs_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_dialogs_proto_rawDesc), len(file_kith_api_v1_dialogs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -451,7 +451,11 @@ type ListedConversation struct {
 	// For a room, the current number of occupants.
 	Members uint32 `protobuf:"varint,5,opt,name=members,proto3" json:"members,omitempty"`
 	// Unix milliseconds.
-	CreatedAt     int64 `protobuf:"varint,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	CreatedAt int64 `protobuf:"varint,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	// As in ChatDetails.
+	ExternalId string `protobuf:"bytes,7,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
+	// As in ChatDetails.
+	CustomType    string `protobuf:"bytes,8,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -528,6 +532,20 @@ func (x *ListedConversation) GetCreatedAt() int64 {
 	return 0
 }
 
+func (x *ListedConversation) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *ListedConversation) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
+	}
+	return ""
+}
+
 var File_kith_api_v1_directory_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_directory_proto_rawDesc = "" +
@@ -561,7 +579,7 @@ const file_kith_api_v1_directory_proto_rawDesc = "" +
 	"\x11ListRoomsResponse\x125\n" +
 	"\x05rooms\x18\x01 \x03(\v2\x1f.kith.api.v1.ListedConversationR\x05rooms\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\rR\x05total\"\xd9\x01\n" +
+	"\x05total\x18\x03 \x01(\rR\x05total\"\x9b\x02\n" +
 	"\x12ListedConversation\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x122\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1e.kith.api.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -569,7 +587,11 @@ const file_kith_api_v1_directory_proto_rawDesc = "" +
 	"\bowner_id\x18\x04 \x01(\tR\aownerId\x12\x18\n" +
 	"\amembers\x18\x05 \x01(\rR\amembers\x12\x1d\n" +
 	"\n" +
-	"created_at\x18\x06 \x01(\x03R\tcreatedAtB?\n" +
+	"created_at\x18\x06 \x01(\x03R\tcreatedAt\x12\x1f\n" +
+	"\vexternal_id\x18\a \x01(\tR\n" +
+	"externalId\x12\x1f\n" +
+	"\vcustom_type\x18\b \x01(\tR\n" +
+	"customTypeB?\n" +
 	"\vkith.api.v1B\x0eDirectoryProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (

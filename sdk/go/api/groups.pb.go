@@ -23,7 +23,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// CreateGroupRequest requires a `request_id`, from which the group's ID is derived.
+// CreateGroupRequest requires a `request_id` or `details.external_id`, from which the group's ID is derived.
 type CreateGroupRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -45,7 +45,8 @@ type CreateGroupRequest struct {
 	Details   *ChatDetails `protobuf:"bytes,9,opt,name=details,proto3" json:"details,omitempty"`
 	// The member limit, including the owner. Zero means `max_group_members`.
 	MaxMembers uint32 `protobuf:"varint,10,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
-	// Adds `user_ids` by the rules of Add instead of Invite. Requires a server key.
+	// Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. It is implied for the tenant, and if
+	// `users_change_members` is off.
 	AddDirectly   bool `protobuf:"varint,11,opt,name=add_directly,json=addDirectly,proto3" json:"add_directly,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -169,9 +170,12 @@ type CreateGroupResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// See InviteResponse for `user_ids`, `refused` and `invited`.
-	UserIds       []string `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Refused       []string `protobuf:"bytes,3,rep,name=refused,proto3" json:"refused,omitempty"`
-	Invited       []string `protobuf:"bytes,4,rep,name=invited,proto3" json:"invited,omitempty"`
+	UserIds []string `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	Refused []string `protobuf:"bytes,3,rep,name=refused,proto3" json:"refused,omitempty"`
+	Invited []string `protobuf:"bytes,4,rep,name=invited,proto3" json:"invited,omitempty"`
+	// With `details.external_id`: whether this call created the group. A retry with the same `request_id` gets the first
+	// call's answer.
+	Created       bool `protobuf:"varint,5,opt,name=created,proto3" json:"created,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -234,11 +238,20 @@ func (x *CreateGroupResponse) GetInvited() []string {
 	return nil
 }
 
+func (x *CreateGroupResponse) GetCreated() bool {
+	if x != nil {
+		return x.Created
+	}
+	return false
+}
+
 type GetGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// An invite link token, which lets a non-member preview the conversation.
-	Link          string `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`
+	Link string `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`
+	// Replaces `conversation_id`. Requires a server key. See ChatDetails.
+	ExternalId    string `protobuf:"bytes,3,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -283,6 +296,13 @@ func (x *GetGroupRequest) GetConversationId() uint64 {
 func (x *GetGroupRequest) GetLink() string {
 	if x != nil {
 		return x.Link
+	}
+	return ""
+}
+
+func (x *GetGroupRequest) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
 	}
 	return ""
 }
@@ -344,7 +364,7 @@ type GetGroupResponse struct {
 	MaxMembers uint32 `protobuf:"varint,33,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
 	// Whether the chat has received an import. See Imports.Authors.
 	Imported bool `protobuf:"varint,50,opt,name=imported,proto3" json:"imported,omitempty"`
-	// Set only for the tenant. Users find the owner with Members.
+	// Set only for the tenant, if there is an owner. Users find the owner with Members.
 	OwnerId       string `protobuf:"bytes,34,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1566,8 +1586,12 @@ type JoinedGroup struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in ChatDetails.
+	ExternalId string `protobuf:"bytes,3,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
+	// As in ChatDetails.
+	CustomType    string `protobuf:"bytes,4,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JoinedGroup) Reset() {
@@ -1610,6 +1634,20 @@ func (x *JoinedGroup) GetConversationId() uint64 {
 func (x *JoinedGroup) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *JoinedGroup) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *JoinedGroup) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
 	}
 	return ""
 }
@@ -3216,8 +3254,8 @@ func (x *RoleChanged) GetRole() Role {
 	return Role_ROLE_UNSPECIFIED
 }
 
-// GroupChanged is sent to members when the name, announcement or settings change. It contains all current
-// values.
+// GroupChanged is sent to members when the name, announcement, details or settings change. It contains all
+// current values.
 type GroupChanged struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3633,15 +3671,18 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\vmax_members\x18\n" +
 	" \x01(\rR\n" +
 	"maxMembers\x12!\n" +
-	"\fadd_directly\x18\v \x01(\bR\vaddDirectly\"\x8d\x01\n" +
+	"\fadd_directly\x18\v \x01(\bR\vaddDirectly\"\xa7\x01\n" +
 	"\x13CreateGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x03 \x03(\tR\arefused\x12\x18\n" +
-	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
+	"\ainvited\x18\x04 \x03(\tR\ainvited\x12\x18\n" +
+	"\acreated\x18\x05 \x01(\bR\acreated\"o\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xef\b\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\x12\x1f\n" +
+	"\vexternal_id\x18\x03 \x01(\tR\n" +
+	"externalId\"\xef\b\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3749,10 +3790,14 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"`\n" +
 	"\x14JoinedGroupsResponse\x120\n" +
 	"\x06groups\x18\x01 \x03(\v2\x18.kith.api.v1.JoinedGroupR\x06groups\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"J\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x8c\x01\n" +
 	"\vJoinedGroup\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\x84\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
+	"\vexternal_id\x18\x03 \x01(\tR\n" +
+	"externalId\x12\x1f\n" +
+	"\vcustom_type\x18\x04 \x01(\tR\n" +
+	"customType\"\x84\x01\n" +
 	"\x10InviteAllRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +

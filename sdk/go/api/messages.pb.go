@@ -1360,9 +1360,15 @@ type MessageLimitsResponse struct {
 	// The server's current time in Unix milliseconds. The limits use this clock.
 	Now int64 `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`
 	// If greater than 1, the factor by which `kith dev --clock` speeds up the server's clock.
-	ClockSpeed    uint32 `protobuf:"varint,7,opt,name=clock_speed,json=clockSpeed,proto3" json:"clock_speed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ClockSpeed uint32 `protobuf:"varint,7,opt,name=clock_speed,json=clockSpeed,proto3" json:"clock_speed,omitempty"`
+	// Whether `users_create_chats` is off for the caller.
+	CannotCreateChats bool `protobuf:"varint,8,opt,name=cannot_create_chats,json=cannotCreateChats,proto3" json:"cannot_create_chats,omitempty"`
+	// Whether `users_change_members` is off for the caller.
+	CannotChangeMembers bool `protobuf:"varint,9,opt,name=cannot_change_members,json=cannotChangeMembers,proto3" json:"cannot_change_members,omitempty"`
+	// Whether `users_change_profiles` is off for the caller.
+	CannotChangeProfiles bool `protobuf:"varint,10,opt,name=cannot_change_profiles,json=cannotChangeProfiles,proto3" json:"cannot_change_profiles,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *MessageLimitsResponse) Reset() {
@@ -1442,6 +1448,27 @@ func (x *MessageLimitsResponse) GetClockSpeed() uint32 {
 		return x.ClockSpeed
 	}
 	return 0
+}
+
+func (x *MessageLimitsResponse) GetCannotCreateChats() bool {
+	if x != nil {
+		return x.CannotCreateChats
+	}
+	return false
+}
+
+func (x *MessageLimitsResponse) GetCannotChangeMembers() bool {
+	if x != nil {
+		return x.CannotChangeMembers
+	}
+	return false
+}
+
+func (x *MessageLimitsResponse) GetCannotChangeProfiles() bool {
+	if x != nil {
+		return x.CannotChangeProfiles
+	}
+	return false
 }
 
 type DeleteRequest struct {
@@ -3862,7 +3889,8 @@ func (x *Contact) GetUserId() string {
 	return ""
 }
 
-// Custom is app-defined content. `type` is required, and determines the format of `data`.
+// Custom is app-defined content. `type` is required, and determines the format of `data`. The policy key
+// `reserved_custom_types` can leave types to server keys.
 type Custom struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Type  string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
@@ -4792,7 +4820,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x05epoch\x18x \x01(\tR\x05epoch\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
-	"\x14MessageLimitsRequest\"\x8f\x02\n" +
+	"\x14MessageLimitsRequest\"\xa9\x03\n" +
 	"\x15MessageLimitsResponse\x12\x17\n" +
 	"\aedit_ms\x18\x01 \x01(\x03R\x06editMs\x12(\n" +
 	"\x10revoke_direct_ms\x18\x02 \x01(\x03R\x0erevokeDirectMs\x12&\n" +
@@ -4801,7 +4829,11 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\fclear_direct\x18\x05 \x01(\bR\vclearDirect\x12\x10\n" +
 	"\x03now\x18\x06 \x01(\x03R\x03now\x12\x1f\n" +
 	"\vclock_speed\x18\a \x01(\rR\n" +
-	"clockSpeed\"\x81\x01\n" +
+	"clockSpeed\x12.\n" +
+	"\x13cannot_create_chats\x18\b \x01(\bR\x11cannotCreateChats\x122\n" +
+	"\x15cannot_change_members\x18\t \x01(\bR\x13cannotChangeMembers\x124\n" +
+	"\x16cannot_change_profiles\x18\n" +
+	" \x01(\bR\x14cannotChangeProfiles\"\x81\x01\n" +
 	"\rDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +

@@ -222,7 +222,9 @@ type PersonItem struct {
 	// As in ChangeProfileRequest.
 	PhoneNumber string `protobuf:"bytes,24,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
 	// True if this user is an AI assistant. See Assistants.
-	Assistant     bool `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`
+	Assistant bool `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`
+	// Sorted by key. Visible to everyone.
+	CustomFields  []*CustomField `protobuf:"bytes,26,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -390,6 +392,69 @@ func (x *PersonItem) GetAssistant() bool {
 	return false
 }
 
+func (x *PersonItem) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
+}
+
+// A CustomField is a public, app-defined field of a user, such as a role or a rating. A user can have 16, whose keys
+// and values total at most 512 bytes. In a request, an empty value deletes the field, and omitted fields are kept.
+type CustomField struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 32 ASCII letters, digits and underscores.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// Text without control characters.
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CustomField) Reset() {
+	*x = CustomField{}
+	mi := &file_kith_api_v1_people_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CustomField) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CustomField) ProtoMessage() {}
+
+func (x *CustomField) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_people_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CustomField.ProtoReflect.Descriptor instead.
+func (*CustomField) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CustomField) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *CustomField) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
 // PersonPresence is a user's online status. It is approximate if the user hides their presence from the
 // caller, or if the caller hides theirs from the user.
 type PersonPresence struct {
@@ -406,7 +471,7 @@ type PersonPresence struct {
 
 func (x *PersonPresence) Reset() {
 	*x = PersonPresence{}
-	mi := &file_kith_api_v1_people_proto_msgTypes[3]
+	mi := &file_kith_api_v1_people_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -418,7 +483,7 @@ func (x *PersonPresence) String() string {
 func (*PersonPresence) ProtoMessage() {}
 
 func (x *PersonPresence) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_people_proto_msgTypes[3]
+	mi := &file_kith_api_v1_people_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -431,7 +496,7 @@ func (x *PersonPresence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonPresence.ProtoReflect.Descriptor instead.
 func (*PersonPresence) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{3}
+	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PersonPresence) GetOnline() bool {
@@ -473,7 +538,7 @@ type ContactName struct {
 
 func (x *ContactName) Reset() {
 	*x = ContactName{}
-	mi := &file_kith_api_v1_people_proto_msgTypes[4]
+	mi := &file_kith_api_v1_people_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -485,7 +550,7 @@ func (x *ContactName) String() string {
 func (*ContactName) ProtoMessage() {}
 
 func (x *ContactName) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_people_proto_msgTypes[4]
+	mi := &file_kith_api_v1_people_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -498,7 +563,7 @@ func (x *ContactName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactName.ProtoReflect.Descriptor instead.
 func (*ContactName) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{4}
+	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ContactName) GetFirstName() string {
@@ -530,7 +595,7 @@ type PreviewPersonRequest struct {
 
 func (x *PreviewPersonRequest) Reset() {
 	*x = PreviewPersonRequest{}
-	mi := &file_kith_api_v1_people_proto_msgTypes[5]
+	mi := &file_kith_api_v1_people_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +607,7 @@ func (x *PreviewPersonRequest) String() string {
 func (*PreviewPersonRequest) ProtoMessage() {}
 
 func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_people_proto_msgTypes[5]
+	mi := &file_kith_api_v1_people_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +620,7 @@ func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonRequest.ProtoReflect.Descriptor instead.
 func (*PreviewPersonRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{5}
+	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PreviewPersonRequest) GetUserId() string {
@@ -588,7 +653,7 @@ type PreviewPersonResponse struct {
 
 func (x *PreviewPersonResponse) Reset() {
 	*x = PreviewPersonResponse{}
-	mi := &file_kith_api_v1_people_proto_msgTypes[6]
+	mi := &file_kith_api_v1_people_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +665,7 @@ func (x *PreviewPersonResponse) String() string {
 func (*PreviewPersonResponse) ProtoMessage() {}
 
 func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_people_proto_msgTypes[6]
+	mi := &file_kith_api_v1_people_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +678,7 @@ func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonResponse.ProtoReflect.Descriptor instead.
 func (*PreviewPersonResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{6}
+	return file_kith_api_v1_people_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PreviewPersonResponse) GetPerson() *PersonItem {
@@ -633,7 +698,7 @@ const file_kith_api_v1_people_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"^\n" +
 	"\x11GetPeopleResponse\x12/\n" +
 	"\x06people\x18\x01 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\x12\x18\n" +
-	"\apartial\x18\x02 \x01(\bR\apartial\"\xd9\x04\n" +
+	"\apartial\x18\x02 \x01(\bR\apartial\"\x98\x05\n" +
 	"\n" +
 	"PersonItem\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1d\n" +
@@ -657,7 +722,11 @@ const file_kith_api_v1_people_proto_rawDesc = "" +
 	"\tfollowers\x18\x12 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\bfollowed\x18\x13 \x01(\rR\bfollowed\x12!\n" +
 	"\fphone_number\x18\x18 \x01(\tR\vphoneNumber\x12\x1c\n" +
-	"\tassistant\x18\x19 \x01(\bR\tassistant\"\x8d\x01\n" +
+	"\tassistant\x18\x19 \x01(\bR\tassistant\x12=\n" +
+	"\rcustom_fields\x18\x1a \x03(\v2\x18.kith.api.v1.CustomFieldR\fcustomFields\"5\n" +
+	"\vCustomField\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x8d\x01\n" +
 	"\x0ePersonPresence\x12\x16\n" +
 	"\x06online\x18\x01 \x01(\bR\x06online\x12\x1b\n" +
 	"\tlast_seen\x18\x02 \x01(\x03R\blastSeen\x12\x16\n" +
@@ -697,36 +766,38 @@ func file_kith_api_v1_people_proto_rawDescGZIP() []byte {
 }
 
 var file_kith_api_v1_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_kith_api_v1_people_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_kith_api_v1_people_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_kith_api_v1_people_proto_goTypes = []any{
 	(Roughly)(0),                  // 0: kith.api.v1.Roughly
 	(*GetPeopleRequest)(nil),      // 1: kith.api.v1.GetPeopleRequest
 	(*GetPeopleResponse)(nil),     // 2: kith.api.v1.GetPeopleResponse
 	(*PersonItem)(nil),            // 3: kith.api.v1.PersonItem
-	(*PersonPresence)(nil),        // 4: kith.api.v1.PersonPresence
-	(*ContactName)(nil),           // 5: kith.api.v1.ContactName
-	(*PreviewPersonRequest)(nil),  // 6: kith.api.v1.PreviewPersonRequest
-	(*PreviewPersonResponse)(nil), // 7: kith.api.v1.PreviewPersonResponse
-	(Mark)(0),                     // 8: kith.api.v1.Mark
-	(Audience)(0),                 // 9: kith.api.v1.Audience
+	(*CustomField)(nil),           // 4: kith.api.v1.CustomField
+	(*PersonPresence)(nil),        // 5: kith.api.v1.PersonPresence
+	(*ContactName)(nil),           // 6: kith.api.v1.ContactName
+	(*PreviewPersonRequest)(nil),  // 7: kith.api.v1.PreviewPersonRequest
+	(*PreviewPersonResponse)(nil), // 8: kith.api.v1.PreviewPersonResponse
+	(Mark)(0),                     // 9: kith.api.v1.Mark
+	(Audience)(0),                 // 10: kith.api.v1.Audience
 }
 var file_kith_api_v1_people_proto_depIdxs = []int32{
-	3, // 0: kith.api.v1.GetPeopleResponse.people:type_name -> kith.api.v1.PersonItem
-	4, // 1: kith.api.v1.PersonItem.presence:type_name -> kith.api.v1.PersonPresence
-	5, // 2: kith.api.v1.PersonItem.contact_name:type_name -> kith.api.v1.ContactName
-	8, // 3: kith.api.v1.PersonItem.mark:type_name -> kith.api.v1.Mark
-	0, // 4: kith.api.v1.PersonPresence.roughly:type_name -> kith.api.v1.Roughly
-	9, // 5: kith.api.v1.PreviewPersonRequest.as:type_name -> kith.api.v1.Audience
-	3, // 6: kith.api.v1.PreviewPersonResponse.person:type_name -> kith.api.v1.PersonItem
-	1, // 7: kith.api.v1.People.Get:input_type -> kith.api.v1.GetPeopleRequest
-	6, // 8: kith.api.v1.People.Preview:input_type -> kith.api.v1.PreviewPersonRequest
-	2, // 9: kith.api.v1.People.Get:output_type -> kith.api.v1.GetPeopleResponse
-	7, // 10: kith.api.v1.People.Preview:output_type -> kith.api.v1.PreviewPersonResponse
-	9, // [9:11] is the sub-list for method output_type
-	7, // [7:9] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	3,  // 0: kith.api.v1.GetPeopleResponse.people:type_name -> kith.api.v1.PersonItem
+	5,  // 1: kith.api.v1.PersonItem.presence:type_name -> kith.api.v1.PersonPresence
+	6,  // 2: kith.api.v1.PersonItem.contact_name:type_name -> kith.api.v1.ContactName
+	9,  // 3: kith.api.v1.PersonItem.mark:type_name -> kith.api.v1.Mark
+	4,  // 4: kith.api.v1.PersonItem.custom_fields:type_name -> kith.api.v1.CustomField
+	0,  // 5: kith.api.v1.PersonPresence.roughly:type_name -> kith.api.v1.Roughly
+	10, // 6: kith.api.v1.PreviewPersonRequest.as:type_name -> kith.api.v1.Audience
+	3,  // 7: kith.api.v1.PreviewPersonResponse.person:type_name -> kith.api.v1.PersonItem
+	1,  // 8: kith.api.v1.People.Get:input_type -> kith.api.v1.GetPeopleRequest
+	7,  // 9: kith.api.v1.People.Preview:input_type -> kith.api.v1.PreviewPersonRequest
+	2,  // 10: kith.api.v1.People.Get:output_type -> kith.api.v1.GetPeopleResponse
+	8,  // 11: kith.api.v1.People.Preview:output_type -> kith.api.v1.PreviewPersonResponse
+	10, // [10:12] is the sub-list for method output_type
+	8,  // [8:10] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_people_proto_init() }
@@ -742,7 +813,7 @@ func file_kith_api_v1_people_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_people_proto_rawDesc), len(file_kith_api_v1_people_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

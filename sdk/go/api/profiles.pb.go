@@ -39,7 +39,8 @@ type ChangeProfileRequest struct {
 	// The phone number to show to the SEE_NUMBER audience. It must be the number that the caller signs in
 	// with, and is cleared when that changes. Unless this is set, the server stores only a hash of the
 	// number.
-	PhoneNumber   *string `protobuf:"bytes,7,opt,name=phone_number,json=phoneNumber,proto3,oneof" json:"phone_number,omitempty"`
+	PhoneNumber   *string        `protobuf:"bytes,7,opt,name=phone_number,json=phoneNumber,proto3,oneof" json:"phone_number,omitempty"`
+	CustomFields  []*CustomField `protobuf:"bytes,8,rep,name=custom_fields,json=customFields,proto3" json:"custom_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -121,6 +122,13 @@ func (x *ChangeProfileRequest) GetPhoneNumber() string {
 		return *x.PhoneNumber
 	}
 	return ""
+}
+
+func (x *ChangeProfileRequest) GetCustomFields() []*CustomField {
+	if x != nil {
+		return x.CustomFields
+	}
+	return nil
 }
 
 type ChangeProfileResponse struct {
@@ -475,7 +483,7 @@ var File_kith_api_v1_profiles_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_profiles_proto_rawDesc = "" +
 	"\n" +
-	"\x1akith/api/v1/profiles.proto\x12\vkith.api.v1\"\xc0\x02\n" +
+	"\x1akith/api/v1/profiles.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/people.proto\"\xff\x02\n" +
 	"\x14ChangeProfileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
@@ -485,7 +493,8 @@ const file_kith_api_v1_profiles_proto_rawDesc = "" +
 	"\x03bio\x18\x04 \x01(\tH\x02R\x03bio\x88\x01\x01\x12\x1b\n" +
 	"\x06avatar\x18\x05 \x01(\tH\x03R\x06avatar\x88\x01\x01\x12\x1b\n" +
 	"\x06gender\x18\x06 \x01(\tH\x04R\x06gender\x88\x01\x01\x12&\n" +
-	"\fphone_number\x18\a \x01(\tH\x05R\vphoneNumber\x88\x01\x01B\r\n" +
+	"\fphone_number\x18\a \x01(\tH\x05R\vphoneNumber\x88\x01\x01\x12=\n" +
+	"\rcustom_fields\x18\b \x03(\v2\x18.kith.api.v1.CustomFieldR\fcustomFieldsB\r\n" +
 	"\v_first_nameB\f\n" +
 	"\n" +
 	"_last_nameB\x06\n" +
@@ -540,21 +549,23 @@ var file_kith_api_v1_profiles_proto_goTypes = []any{
 	(*FindNameRequest)(nil),       // 6: kith.api.v1.FindNameRequest
 	(*FindNameResponse)(nil),      // 7: kith.api.v1.FindNameResponse
 	(*ProfileChanged)(nil),        // 8: kith.api.v1.ProfileChanged
+	(*CustomField)(nil),           // 9: kith.api.v1.CustomField
 }
 var file_kith_api_v1_profiles_proto_depIdxs = []int32{
-	0, // 0: kith.api.v1.Profiles.Change:input_type -> kith.api.v1.ChangeProfileRequest
-	2, // 1: kith.api.v1.Profiles.ClaimName:input_type -> kith.api.v1.ClaimNameRequest
-	4, // 2: kith.api.v1.Profiles.DropName:input_type -> kith.api.v1.DropNameRequest
-	6, // 3: kith.api.v1.Profiles.Find:input_type -> kith.api.v1.FindNameRequest
-	1, // 4: kith.api.v1.Profiles.Change:output_type -> kith.api.v1.ChangeProfileResponse
-	3, // 5: kith.api.v1.Profiles.ClaimName:output_type -> kith.api.v1.ClaimNameResponse
-	5, // 6: kith.api.v1.Profiles.DropName:output_type -> kith.api.v1.DropNameResponse
-	7, // 7: kith.api.v1.Profiles.Find:output_type -> kith.api.v1.FindNameResponse
-	4, // [4:8] is the sub-list for method output_type
-	0, // [0:4] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	9, // 0: kith.api.v1.ChangeProfileRequest.custom_fields:type_name -> kith.api.v1.CustomField
+	0, // 1: kith.api.v1.Profiles.Change:input_type -> kith.api.v1.ChangeProfileRequest
+	2, // 2: kith.api.v1.Profiles.ClaimName:input_type -> kith.api.v1.ClaimNameRequest
+	4, // 3: kith.api.v1.Profiles.DropName:input_type -> kith.api.v1.DropNameRequest
+	6, // 4: kith.api.v1.Profiles.Find:input_type -> kith.api.v1.FindNameRequest
+	1, // 5: kith.api.v1.Profiles.Change:output_type -> kith.api.v1.ChangeProfileResponse
+	3, // 6: kith.api.v1.Profiles.ClaimName:output_type -> kith.api.v1.ClaimNameResponse
+	5, // 7: kith.api.v1.Profiles.DropName:output_type -> kith.api.v1.DropNameResponse
+	7, // 8: kith.api.v1.Profiles.Find:output_type -> kith.api.v1.FindNameResponse
+	5, // [5:9] is the sub-list for method output_type
+	1, // [1:5] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_profiles_proto_init() }
@@ -562,6 +573,7 @@ func file_kith_api_v1_profiles_proto_init() {
 	if File_kith_api_v1_profiles_proto != nil {
 		return
 	}
+	file_kith_api_v1_people_proto_init()
 	file_kith_api_v1_profiles_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -699,7 +699,10 @@ type DialogInfo struct {
 	// Whether messages are end-to-end encrypted.
 	Encrypted bool `protobuf:"varint,14,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
 	// The number of bots in a direct conversation or group. If there are any, call Bots.Menu.
-	Bots          uint32 `protobuf:"varint,63,opt,name=bots,proto3" json:"bots,omitempty"`
+	Bots uint32 `protobuf:"varint,63,opt,name=bots,proto3" json:"bots,omitempty"`
+	// The app's data, such as the external ID, custom type and metadata. Absent if there is none. GroupChanged carries
+	// each change.
+	Details       *ChatDetails `protobuf:"bytes,16,opt,name=details,proto3" json:"details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -865,6 +868,13 @@ func (x *DialogInfo) GetBots() uint32 {
 		return x.Bots
 	}
 	return 0
+}
+
+func (x *DialogInfo) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
 }
 
 // DialogState is the state of a conversation for one member.
@@ -1210,7 +1220,7 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\x12SetSharingResponse\"\x10\n" +
 	"\x0eSharingRequest\"!\n" +
 	"\x0fSharingResponse\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on\"\x8b\x05\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on\"\xbf\x05\n" +
 	"\n" +
 	"DialogInfo\x122\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1e.kith.api.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1234,7 +1244,8 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\rcustom_rights\x18\r \x01(\v2\x19.kith.api.v1.MemberRightsR\fcustomRights\x12*\n" +
 	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\x12\x1c\n" +
 	"\tencrypted\x18\x0e \x01(\bR\tencrypted\x12\x12\n" +
-	"\x04bots\x18? \x01(\rR\x04bots\"\x92\x03\n" +
+	"\x04bots\x18? \x01(\rR\x04bots\x122\n" +
+	"\adetails\x18\x10 \x01(\v2\x18.kith.api.v1.ChatDetailsR\adetails\"\x92\x03\n" +
 	"\vDialogState\x12&\n" +
 	"\x04last\x18\x01 \x01(\v2\x12.kith.api.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
@@ -1302,31 +1313,33 @@ var file_kith_api_v1_receipts_proto_goTypes = []any{
 	(Role)(0),                     // 18: kith.api.v1.Role
 	(*Permissions)(nil),           // 19: kith.api.v1.Permissions
 	(*MemberRights)(nil),          // 20: kith.api.v1.MemberRights
-	(*Event)(nil),                 // 21: kith.api.v1.Event
+	(*ChatDetails)(nil),           // 21: kith.api.v1.ChatDetails
+	(*Event)(nil),                 // 22: kith.api.v1.Event
 }
 var file_kith_api_v1_receipts_proto_depIdxs = []int32{
 	17, // 0: kith.api.v1.DialogInfo.type:type_name -> kith.api.v1.Conversation.Type
 	18, // 1: kith.api.v1.DialogInfo.role:type_name -> kith.api.v1.Role
 	19, // 2: kith.api.v1.DialogInfo.permissions:type_name -> kith.api.v1.Permissions
 	20, // 3: kith.api.v1.DialogInfo.custom_rights:type_name -> kith.api.v1.MemberRights
-	21, // 4: kith.api.v1.DialogState.last:type_name -> kith.api.v1.Event
-	0,  // 5: kith.api.v1.Receipts.MarkRead:input_type -> kith.api.v1.MarkReadRequest
-	2,  // 6: kith.api.v1.Receipts.MarkDelivered:input_type -> kith.api.v1.MarkDeliveredRequest
-	4,  // 7: kith.api.v1.Receipts.Readers:input_type -> kith.api.v1.ReadersRequest
-	6,  // 8: kith.api.v1.Receipts.ReadThrough:input_type -> kith.api.v1.ReadThroughRequest
-	8,  // 9: kith.api.v1.Receipts.SetSharing:input_type -> kith.api.v1.SetSharingRequest
-	10, // 10: kith.api.v1.Receipts.Sharing:input_type -> kith.api.v1.SharingRequest
-	1,  // 11: kith.api.v1.Receipts.MarkRead:output_type -> kith.api.v1.MarkReadResponse
-	3,  // 12: kith.api.v1.Receipts.MarkDelivered:output_type -> kith.api.v1.MarkDeliveredResponse
-	5,  // 13: kith.api.v1.Receipts.Readers:output_type -> kith.api.v1.ReadersResponse
-	7,  // 14: kith.api.v1.Receipts.ReadThrough:output_type -> kith.api.v1.ReadThroughResponse
-	9,  // 15: kith.api.v1.Receipts.SetSharing:output_type -> kith.api.v1.SetSharingResponse
-	11, // 16: kith.api.v1.Receipts.Sharing:output_type -> kith.api.v1.SharingResponse
-	11, // [11:17] is the sub-list for method output_type
-	5,  // [5:11] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	21, // 4: kith.api.v1.DialogInfo.details:type_name -> kith.api.v1.ChatDetails
+	22, // 5: kith.api.v1.DialogState.last:type_name -> kith.api.v1.Event
+	0,  // 6: kith.api.v1.Receipts.MarkRead:input_type -> kith.api.v1.MarkReadRequest
+	2,  // 7: kith.api.v1.Receipts.MarkDelivered:input_type -> kith.api.v1.MarkDeliveredRequest
+	4,  // 8: kith.api.v1.Receipts.Readers:input_type -> kith.api.v1.ReadersRequest
+	6,  // 9: kith.api.v1.Receipts.ReadThrough:input_type -> kith.api.v1.ReadThroughRequest
+	8,  // 10: kith.api.v1.Receipts.SetSharing:input_type -> kith.api.v1.SetSharingRequest
+	10, // 11: kith.api.v1.Receipts.Sharing:input_type -> kith.api.v1.SharingRequest
+	1,  // 12: kith.api.v1.Receipts.MarkRead:output_type -> kith.api.v1.MarkReadResponse
+	3,  // 13: kith.api.v1.Receipts.MarkDelivered:output_type -> kith.api.v1.MarkDeliveredResponse
+	5,  // 14: kith.api.v1.Receipts.Readers:output_type -> kith.api.v1.ReadersResponse
+	7,  // 15: kith.api.v1.Receipts.ReadThrough:output_type -> kith.api.v1.ReadThroughResponse
+	9,  // 16: kith.api.v1.Receipts.SetSharing:output_type -> kith.api.v1.SetSharingResponse
+	11, // 17: kith.api.v1.Receipts.Sharing:output_type -> kith.api.v1.SharingResponse
+	12, // [12:18] is the sub-list for method output_type
+	6,  // [6:12] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_receipts_proto_init() }

@@ -15,6 +15,8 @@ var MessagesSend = Method[SendRequest, SendResponse]{MethodInfo{Name: "Messages.
 // MessagesEdit replaces the content of a message and emits MessageEdited. Only the author can edit a message,
 // and only within `edit_window`; later calls fail with `edit_window_expired`. Forwarded messages, polls,
 // live locations and view-once images cannot be edited.
+//
+// As the tenant, a server key can edit system messages, at any time.
 var MessagesEdit = Method[EditRequest, EditResponse]{MethodInfo{Name: "Messages.Edit"}}
 
 // MessagesRevoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked.
@@ -51,8 +53,9 @@ var MessagesClearHistory = Method[ClearHistoryRequest, ClearHistoryResponse]{Met
 // `max_forwards_per_day`.
 var MessagesForward = Method[ForwardRequest, ForwardResponse]{MethodInfo{Name: "Messages.Forward"}}
 
-// MessagesLimits returns the time limits for editing and revoking messages, so that clients can hide unavailable
-// actions. The limits change only when the server restarts, so call it once per connection.
+// MessagesLimits returns the time limits for editing and revoking messages, and what only server keys can do, so that
+// clients can hide unavailable actions. The limits change only when the server restarts, so call it once per
+// connection.
 var MessagesLimits = Method[MessageLimitsRequest, MessageLimitsResponse]{MethodInfo{Name: "Messages.Limits", Query: true}}
 
 // MessagesHistory returns a page of up to `history_page` messages. Current and former members can call it, and
@@ -557,8 +560,14 @@ var FoldersDelete = Method[DeleteFolderRequest, DeleteFolderResponse]{MethodInfo
 // FoldersList returns all of the caller's folders in display order.
 var FoldersList = Method[ListFoldersRequest, ListFoldersResponse]{MethodInfo{Name: "Folders.List", Query: true}}
 
-// GroupsCreate creates a group owned by the caller, and optionally invites its first members. Any user can
-// call it.
+// GroupsCreate creates a group owned by the caller, and optionally invites its first members.
+//
+// As the tenant, it creates a group without an owner, and adds `user_ids` by the rules of Add. Such a group stays
+// open when its last member is removed, until it is dissolved or all its current and former members are erased.
+//
+// With `details.external_id`, the call is idempotent forever. If the group exists, Create changes nothing and
+// returns its ID without `created`. If that group has been dissolved or has closed, Create fails with
+// `external_id_retired`, because an external ID never refers to a second group.
 var GroupsCreate = Method[CreateGroupRequest, CreateGroupResponse]{MethodInfo{Name: "Groups.Create"}}
 
 // GroupsList returns a page of the tenant's groups, channels and tribes, newest first.
@@ -568,7 +577,8 @@ var GroupsCreate = Method[CreateGroupRequest, CreateGroupResponse]{MethodInfo{Na
 var GroupsList = Method[ListGroupsRequest, ListGroupsResponse]{MethodInfo{Name: "Groups.List", HTTPOnly: true, Query: true, ServerKey: true}}
 
 // GroupsGet returns a conversation's name and settings, and the caller's rights in it. Non-members get a
-// preview if they can join or request to join, and `conversation_not_found` otherwise.
+// preview if they can join or request to join, and `conversation_not_found` otherwise. A server key can also find a
+// group by its `external_id`.
 var GroupsGet = Method[GetGroupRequest, GetGroupResponse]{MethodInfo{Name: "Groups.Get", Query: true}}
 
 // GroupsMembers returns a page of a conversation's members. The caller must be a member. Where strangers can
@@ -597,13 +607,16 @@ var GroupsActivity = Method[GroupActivityRequest, GroupActivityResponse]{MethodI
 //
 // An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the
 // block from that.
+//
+// If `users_change_members` is off, users cannot accept invitations, so a server key's call follows the rules of Add.
 var GroupsInvite = Method[InviteRequest, InviteResponse]{MethodInfo{Name: "Groups.Invite"}}
 
 // GroupsAdd makes up to `max_invites` users members immediately, without invitations or daily limits. It requires
 // a server key, and skips current members.
 //
 // It adds no one if a user does not exist (`user_not_found`), or is banned or a minor whom the owner could
-// not add (`user_not_addable`). The privacy settings of adults do not apply.
+// not add (`user_not_addable`). The privacy settings of adults do not apply. In a group that the tenant created
+// without an owner, those of minors do not apply either.
 //
 // HTTP only. Requires a server key.
 var GroupsAdd = Method[AddGroupMembersRequest, AddGroupMembersResponse]{MethodInfo{Name: "Groups.Add", HTTPOnly: true, ServerKey: true}}
@@ -2419,8 +2432,8 @@ var AppsSetRenewal = Method[SetAppRenewalRequest, SetAppRenewalResponse]{MethodI
 // HTTP only.
 var AppsRefresh = Method[RefreshAppRequest, RefreshAppResponse]{MethodInfo{Name: "Apps.Refresh", HTTPOnly: true}}
 
-// UsersCreate creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
-// returns `created` as false.
+// UsersCreate creates a user, even if sign-up is closed, and sets the profile fields that are in the request. If the user
+// already exists, it updates only those fields, and returns `created` as false. Repeating a call changes nothing.
 //
 // HTTP only. Requires a server key.
 var UsersCreate = Method[CreateUserRequest, CreateUserResponse]{MethodInfo{Name: "Users.Create", HTTPOnly: true, ServerKey: true}}
@@ -2431,7 +2444,7 @@ var UsersCreate = Method[CreateUserRequest, CreateUserResponse]{MethodInfo{Name:
 // HTTP only. Requires a server key.
 var UsersList = Method[ListUsersRequest, ListUsersResponse]{MethodInfo{Name: "Users.List", HTTPOnly: true, Query: true, ServerKey: true}}
 
-// UsersGet returns a user's name, creation time, online status, suspension and metadata. It fails with
+// UsersGet returns a user's profile, creation time, online status, suspension and metadata. It fails with
 // `user_not_found` if the user does not exist.
 //
 // HTTP only. Requires a server key.
@@ -2610,8 +2623,8 @@ var PrivacyUnblock = Method[UnblockRequest, UnblockResponse]{MethodInfo{Name: "P
 // PrivacyBlocked returns a page of the users that the caller has blocked.
 var PrivacyBlocked = Method[ListBlockedRequest, ListBlockedResponse]{MethodInfo{Name: "Privacy.Blocked", Query: true}}
 
-// ProfilesChange updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
-// first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
+// ProfilesChange updates the caller's name, avatar, bio, gender, custom fields or displayed phone number. A profile must
+// have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
 var ProfilesChange = Method[ChangeProfileRequest, ChangeProfileResponse]{MethodInfo{Name: "Profiles.Change"}}
 
 // ProfilesClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.

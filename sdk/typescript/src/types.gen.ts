@@ -19,6 +19,8 @@ export interface Methods {
    * Edit replaces the content of a message and emits MessageEdited. Only the author can edit a message,
    * and only within `edit_window`; later calls fail with `edit_window_expired`. Forwarded messages, polls,
    * live locations and view-once images cannot be edited.
+   *
+   * As the tenant, a server key can edit system messages, at any time.
    */
   'Messages.Edit': [EditRequest, EditResponse];
   /**
@@ -60,8 +62,9 @@ export interface Methods {
    */
   'Messages.Forward': [ForwardRequest, ForwardResponse];
   /**
-   * Limits returns the time limits for editing and revoking messages, so that clients can hide unavailable
-   * actions. The limits change only when the server restarts, so call it once per connection.
+   * Limits returns the time limits for editing and revoking messages, and what only server keys can do, so that
+   * clients can hide unavailable actions. The limits change only when the server restarts, so call it once per
+   * connection.
    */
   'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
   /**
@@ -555,8 +558,14 @@ export interface Methods {
   /** List returns all of the caller's folders in display order. */
   'Folders.List': [ListFoldersRequest, ListFoldersResponse];
   /**
-   * Create creates a group owned by the caller, and optionally invites its first members. Any user can
-   * call it.
+   * Create creates a group owned by the caller, and optionally invites its first members.
+   *
+   * As the tenant, it creates a group without an owner, and adds `user_ids` by the rules of Add. Such a group stays
+   * open when its last member is removed, until it is dissolved or all its current and former members are erased.
+   *
+   * With `details.external_id`, the call is idempotent forever. If the group exists, Create changes nothing and
+   * returns its ID without `created`. If that group has been dissolved or has closed, Create fails with
+   * `external_id_retired`, because an external ID never refers to a second group.
    */
   'Groups.Create': [CreateGroupRequest, CreateGroupResponse];
   /**
@@ -566,7 +575,8 @@ export interface Methods {
   'Groups.List': [ListGroupsRequest, ListGroupsResponse];
   /**
    * Get returns a conversation's name and settings, and the caller's rights in it. Non-members get a
-   * preview if they can join or request to join, and `conversation_not_found` otherwise.
+   * preview if they can join or request to join, and `conversation_not_found` otherwise. A server key can also find a
+   * group by its `external_id`.
    */
   'Groups.Get': [GetGroupRequest, GetGroupResponse];
   /**
@@ -598,6 +608,8 @@ export interface Methods {
    *
    * An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the
    * block from that.
+   *
+   * If `users_change_members` is off, users cannot accept invitations, so a server key's call follows the rules of Add.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
   /**
@@ -605,7 +617,8 @@ export interface Methods {
    * a server key, and skips current members.
    *
    * It adds no one if a user does not exist (`user_not_found`), or is banned or a minor whom the owner could
-   * not add (`user_not_addable`). The privacy settings of adults do not apply.
+   * not add (`user_not_addable`). The privacy settings of adults do not apply. In a group that the tenant created
+   * without an owner, those of minors do not apply either.
    */
   'Groups.Add': [AddGroupMembersRequest, AddGroupMembersResponse];
   /**
@@ -2453,8 +2466,8 @@ export interface Methods {
    */
   'Apps.Refresh': [RefreshAppRequest, RefreshAppResponse];
   /**
-   * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
-   * returns `created` as false.
+   * Create creates a user, even if sign-up is closed, and sets the profile fields that are in the request. If the user
+   * already exists, it updates only those fields, and returns `created` as false. Repeating a call changes nothing.
    */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
   /**
@@ -2463,7 +2476,7 @@ export interface Methods {
    */
   'Users.List': [ListUsersRequest, ListUsersResponse];
   /**
-   * Get returns a user's name, creation time, online status, suspension and metadata. It fails with
+   * Get returns a user's profile, creation time, online status, suspension and metadata. It fails with
    * `user_not_found` if the user does not exist.
    */
   'Users.Get': [GetUserRequest, GetUserResponse];
@@ -2638,8 +2651,8 @@ export interface Methods {
   /** Blocked returns a page of the users that the caller has blocked. */
   'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
   /**
-   * Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
-   * first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
+   * Change updates the caller's name, avatar, bio, gender, custom fields or displayed phone number. A profile must
+   * have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
    */
   'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
   /**
@@ -3287,8 +3300,21 @@ export interface ChatDetails {
   description?: string;
   /** Up to 1,024 bytes. The server never fetches it. */
   avatar_url?: string;
-  /** Up to 8 KiB of text in any format, such as JSON. */
+  /**
+   * Up to 8 KiB of text in any format. JSON can be nested 32 levels deep. It comes with every item of the chat list, so
+   * keep it small.
+   */
   metadata?: string;
+  /**
+   * The group's ID in your app, such as "booking:1042": 1 to 128 bytes of printable UTF-8, without spaces. Only a
+   * server key can set it, and only in Groups.Create. It is case-sensitive, unique in the tenant, and never changes.
+   */
+  external_id?: string;
+  /**
+   * The kind of chat in your app, such as "booking" or "support": up to 64 bytes of printable UTF-8, without spaces.
+   * Only a server key can change it. Dialogs.List can filter and count by it.
+   */
+  custom_type?: string;
 }
 
 /**
@@ -3639,6 +3665,12 @@ export interface MessageLimitsResponse {
   now?: number;
   /** If greater than 1, the factor by which `kith dev --clock` speeds up the server's clock. */
   clock_speed?: number;
+  /** Whether `users_create_chats` is off for the caller. */
+  cannot_create_chats?: boolean;
+  /** Whether `users_change_members` is off for the caller. */
+  cannot_change_members?: boolean;
+  /** Whether `users_change_profiles` is off for the caller. */
+  cannot_change_profiles?: boolean;
 }
 
 export interface DeleteRequest {
@@ -4031,7 +4063,10 @@ export interface Contact {
   user_id?: string;
 }
 
-/** Custom is app-defined content. `type` is required, and determines the format of `data`. */
+/**
+ * Custom is app-defined content. `type` is required, and determines the format of `data`. The policy key
+ * `reserved_custom_types` can leave types to server keys.
+ */
 export interface Custom {
   type?: string;
   data?: string;
@@ -5991,6 +6026,19 @@ export interface PersonItem {
   phone_number?: string;
   /** True if this user is an AI assistant. See Assistants. */
   assistant?: boolean;
+  /** Sorted by key. Visible to everyone. */
+  custom_fields?: CustomField[];
+}
+
+/**
+ * A CustomField is a public, app-defined field of a user, such as a role or a rating. A user can have 16, whose keys
+ * and values total at most 512 bytes. In a request, an empty value deletes the field, and omitted fields are kept.
+ */
+export interface CustomField {
+  /** 1 to 32 ASCII letters, digits and underscores. */
+  key?: string;
+  /** Text without control characters. */
+  value?: string;
 }
 
 /**
@@ -6165,6 +6213,11 @@ export interface DialogInfo {
   encrypted?: boolean;
   /** The number of bots in a direct conversation or group. If there are any, call Bots.Menu. */
   bots?: number;
+  /**
+   * The app's data, such as the external ID, custom type and metadata. Absent if there is none. GroupChanged carries
+   * each change.
+   */
+  details?: ChatDetails;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -6253,6 +6306,13 @@ export interface ListDialogsRequest {
   requests?: boolean;
   /** Return only hidden dialogs, whether or not they are archived. */
   hidden?: boolean;
+  /**
+   * Return only dialogs with this `custom_type` in their ChatDetails. `totals` then counts only those. An empty string
+   * selects the dialogs without a type.
+   */
+  custom_type?: string;
+  /** Include the unread totals of each custom type, for example for the badges of tabs. They ignore `custom_type`. */
+  totals_by_type?: boolean;
 }
 
 /**
@@ -6274,6 +6334,15 @@ export interface ListDialogsResponse {
    * Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
    */
   partial?: boolean;
+  /** If `totals_by_type` was requested, the first 100 types that have anything unread, sorted by type. */
+  totals_by_type?: CustomTypeTotals[];
+}
+
+/** CustomTypeTotals contains the unread totals of the dialogs with one custom type. */
+export interface CustomTypeTotals {
+  /** Empty for the dialogs without a type. */
+  custom_type?: string;
+  totals?: UnreadTotals;
 }
 
 export interface DialogItem {
@@ -6788,6 +6857,10 @@ export interface ListedConversation {
   members?: number;
   /** Unix milliseconds. */
   created_at?: number;
+  /** As in ChatDetails. */
+  external_id?: string;
+  /** As in ChatDetails. */
+  custom_type?: string;
 }
 
 export interface CreateCustomRoleRequest {
@@ -7043,7 +7116,7 @@ export interface JoinRequestEnded {
   conversation_id?: number;
 }
 
-/** CreateGroupRequest requires a `request_id`, from which the group's ID is derived. */
+/** CreateGroupRequest requires a `request_id` or `details.external_id`, from which the group's ID is derived. */
 export interface CreateGroupRequest {
   request_id: string;
   name?: string;
@@ -7066,7 +7139,10 @@ export interface CreateGroupRequest {
   details?: ChatDetails;
   /** The member limit, including the owner. Zero means `max_group_members`. */
   max_members?: number;
-  /** Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. */
+  /**
+   * Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. It is implied for the tenant, and if
+   * `users_change_members` is off.
+   */
   add_directly?: boolean;
 }
 
@@ -7076,12 +7152,19 @@ export interface CreateGroupResponse {
   user_ids?: string[];
   refused?: string[];
   invited?: string[];
+  /**
+   * With `details.external_id`: whether this call created the group. A retry with the same `request_id` gets the first
+   * call's answer.
+   */
+  created?: boolean;
 }
 
 export interface GetGroupRequest {
   conversation_id: number;
   /** An invite link token, which lets a non-member preview the conversation. */
   link?: string;
+  /** Replaces `conversation_id`. Requires a server key. See ChatDetails. */
+  external_id?: string;
 }
 
 /**
@@ -7146,7 +7229,7 @@ export interface GetGroupResponse {
   max_members?: number;
   /** Whether the chat has received an import. See Imports.Authors. */
   imported?: boolean;
-  /** Set only for the tenant. Users find the owner with Members. */
+  /** Set only for the tenant, if there is an owner. Users find the owner with Members. */
   owner_id?: string;
 }
 
@@ -7302,6 +7385,10 @@ export interface JoinedGroupsResponse {
 export interface JoinedGroup {
   conversation_id?: number;
   name?: string;
+  /** As in ChatDetails. */
+  external_id?: string;
+  /** As in ChatDetails. */
+  custom_type?: string;
 }
 
 /**
@@ -7508,8 +7595,8 @@ export interface RoleChanged {
 }
 
 /**
- * GroupChanged is sent to members when the name, announcement or settings change. It contains all current
- * values.
+ * GroupChanged is sent to members when the name, announcement, details or settings change. It contains all
+ * current values.
  */
 export interface GroupChanged {
   name?: string;
@@ -14561,8 +14648,18 @@ export interface RefreshAppResponse {
   app?: AppItem;
 }
 
+/**
+ * CreateUserRequest has the profile fields of ChangeProfileRequest, with the same rules. They come from your backend,
+ * so the webhook does not check them.
+ */
 export interface CreateUserRequest {
   user_id: string;
+  /** Required with any other field, unless the user has one. */
+  first_name?: string;
+  last_name?: string;
+  /** An image's URL, at most 512 bytes. The server never fetches it. */
+  avatar?: string;
+  custom_fields?: CustomField[];
 }
 
 export interface CreateUserResponse {
@@ -14582,6 +14679,10 @@ export interface GetUserResponse {
   first_name?: string;
   /** Sorted by key. */
   metadata?: UserAttribute[];
+  last_name?: string;
+  avatar?: string;
+  /** Sorted by key. */
+  custom_fields?: CustomField[];
 }
 
 export interface SetUserPasswordRequest {
@@ -15122,6 +15223,7 @@ export interface ChangeProfileRequest {
    * number.
    */
   phone_number?: string;
+  custom_fields?: CustomField[];
 }
 
 export type ChangeProfileResponse = Record<string, never>;

@@ -15,6 +15,8 @@ extension API {
         /// Messages.Edit replaces the content of a message and emits MessageEdited. Only the author can edit a message,
         /// and only within `edit_window`; later calls fail with `edit_window_expired`. Forwarded messages, polls,
         /// live locations and view-once images cannot be edited.
+        ///
+        /// As the tenant, a server key can edit system messages, at any time.
         public static var edit: APIMethod<EditRequest, EditResponse> { APIMethod("Messages.Edit") }
         /// Messages.Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked.
         /// Revoking it again has no effect. If the message has replies in a thread, comments, or other users' album items, it
@@ -46,8 +48,9 @@ extension API {
         /// source has content protection on, and with `daily_forward_limit_reached` beyond
         /// `max_forwards_per_day`.
         public static var forward: APIMethod<ForwardRequest, ForwardResponse> { APIMethod("Messages.Forward") }
-        /// Messages.Limits returns the time limits for editing and revoking messages, so that clients can hide unavailable
-        /// actions. The limits change only when the server restarts, so call it once per connection.
+        /// Messages.Limits returns the time limits for editing and revoking messages, and what only server keys can do, so that
+        /// clients can hide unavailable actions. The limits change only when the server restarts, so call it once per
+        /// connection.
         public static var limits: APIMethod<MessageLimitsRequest, MessageLimitsResponse> { APIMethod("Messages.Limits") }
         /// Messages.History returns a page of up to `history_page` messages. Current and former members can call it, and
         /// receive only the messages that they may read. So can the non-members of a public chat, who poll it
@@ -173,11 +176,18 @@ extension API {
     /// outrank them. From highest to lowest, the order is owner, admin, moderator and member. A moderator is a
     /// member whose custom role grants any right from APPROVE to MANAGE_ROLES.
     public enum Groups {
-        /// Groups.Create creates a group owned by the caller, and optionally invites its first members. Any user can
-        /// call it.
+        /// Groups.Create creates a group owned by the caller, and optionally invites its first members.
+        ///
+        /// As the tenant, it creates a group without an owner, and adds `user_ids` by the rules of Add. Such a group stays
+        /// open when its last member is removed, until it is dissolved or all its current and former members are erased.
+        ///
+        /// With `details.external_id`, the call is idempotent forever. If the group exists, Create changes nothing and
+        /// returns its ID without `created`. If that group has been dissolved or has closed, Create fails with
+        /// `external_id_retired`, because an external ID never refers to a second group.
         public static var create: APIMethod<CreateGroupRequest, CreateGroupResponse> { APIMethod("Groups.Create") }
         /// Groups.Get returns a conversation's name and settings, and the caller's rights in it. Non-members get a
-        /// preview if they can join or request to join, and `conversation_not_found` otherwise.
+        /// preview if they can join or request to join, and `conversation_not_found` otherwise. A server key can also find a
+        /// group by its `external_id`.
         public static var get: APIMethod<GetGroupRequest, GetGroupResponse> { APIMethod("Groups.Get") }
         /// Groups.Members returns a page of a conversation's members. The caller must be a member. Where strangers can
         /// meet, as in a tribe or a public group, it omits the minors whom the caller could not find by username, unless the
@@ -203,6 +213,8 @@ extension API {
         ///
         /// An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the
         /// block from that.
+        ///
+        /// If `users_change_members` is off, users cannot accept invitations, so a server key's call follows the rules of Add.
         public static var invite: APIMethod<InviteRequest, InviteResponse> { APIMethod("Groups.Invite") }
         /// Groups.InviteAll invites one page of the members of another conversation, following the rules of Invite.
         /// Sharing a conversation with more than `max_acquainted` members does not entitle the caller to add them
@@ -800,8 +812,8 @@ extension API {
 
     /// Profiles manages the caller's profile and username. Use People.Get to read a profile.
     public enum Profiles {
-        /// Profiles.Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
-        /// first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
+        /// Profiles.Change updates the caller's name, avatar, bio, gender, custom fields or displayed phone number. A profile must
+        /// have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
         public static var change: APIMethod<ChangeProfileRequest, ChangeProfileResponse> { APIMethod("Profiles.Change") }
         /// Profiles.ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
         /// Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
@@ -2398,8 +2410,9 @@ extension API {
         /// with, and is cleared when that changes. Unless this is set, the server stores only a hash of the
         /// number.
         public var phoneNumber: String?
+        public var customFields: [CustomField]
 
-        public init(requestId: String = "", firstName: String? = nil, lastName: String? = nil, bio: String? = nil, avatar: String? = nil, gender: String? = nil, phoneNumber: String? = nil) {
+        public init(requestId: String = "", firstName: String? = nil, lastName: String? = nil, bio: String? = nil, avatar: String? = nil, gender: String? = nil, phoneNumber: String? = nil, customFields: [CustomField] = []) {
             self.requestId = requestId
             self.firstName = firstName
             self.lastName = lastName
@@ -2407,6 +2420,7 @@ extension API {
             self.avatar = avatar
             self.gender = gender
             self.phoneNumber = phoneNumber
+            self.customFields = customFields
         }
 
         public init(from decoder: any Decoder) throws {
@@ -2418,6 +2432,7 @@ extension API {
             self.avatar = try json.decode("avatar", nil)
             self.gender = try json.decode("gender", nil)
             self.phoneNumber = try json.decode("phone_number", nil)
+            self.customFields = try json.decode("custom_fields", [])
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -2429,6 +2444,7 @@ extension API {
             try json.encode("avatar", self.avatar, unless: nil)
             try json.encode("gender", self.gender, unless: nil)
             try json.encode("phone_number", self.phoneNumber, unless: nil)
+            try json.encode("custom_fields", self.customFields, unless: [])
         }
     }
 
@@ -2443,13 +2459,22 @@ extension API {
         public var description: String?
         /// Up to 1,024 bytes. The server never fetches it.
         public var avatarUrl: String?
-        /// Up to 8 KiB of text in any format, such as JSON.
+        /// Up to 8 KiB of text in any format. JSON can be nested 32 levels deep. It comes with every item of the chat list, so
+        /// keep it small.
         public var metadata: String?
+        /// The group's ID in your app, such as "booking:1042": 1 to 128 bytes of printable UTF-8, without spaces. Only a
+        /// server key can set it, and only in Groups.Create. It is case-sensitive, unique in the tenant, and never changes.
+        public var externalId: String?
+        /// The kind of chat in your app, such as "booking" or "support": up to 64 bytes of printable UTF-8, without spaces.
+        /// Only a server key can change it. Dialogs.List can filter and count by it.
+        public var customType: String?
 
-        public init(description: String? = nil, avatarUrl: String? = nil, metadata: String? = nil) {
+        public init(description: String? = nil, avatarUrl: String? = nil, metadata: String? = nil, externalId: String? = nil, customType: String? = nil) {
             self.description = description
             self.avatarUrl = avatarUrl
             self.metadata = metadata
+            self.externalId = externalId
+            self.customType = customType
         }
 
         public init(from decoder: any Decoder) throws {
@@ -2457,6 +2482,8 @@ extension API {
             self.description = try json.decode("description", nil)
             self.avatarUrl = try json.decode("avatar_url", nil)
             self.metadata = try json.decode("metadata", nil)
+            self.externalId = try json.decode("external_id", nil)
+            self.customType = try json.decode("custom_type", nil)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -2464,6 +2491,8 @@ extension API {
             try json.encode("description", self.description, unless: nil)
             try json.encode("avatar_url", self.avatarUrl, unless: nil)
             try json.encode("metadata", self.metadata, unless: nil)
+            try json.encode("external_id", self.externalId, unless: nil)
+            try json.encode("custom_type", self.customType, unless: nil)
         }
     }
 
@@ -2974,7 +3003,7 @@ extension API {
         }
     }
 
-    /// CreateGroupRequest requires a `request_id`, from which the group's ID is derived.
+    /// CreateGroupRequest requires a `request_id` or `details.external_id`, from which the group's ID is derived.
     public struct CreateGroupRequest: Codable, Equatable, Sendable {
         public var requestId: String
         public var name: String
@@ -2995,7 +3024,8 @@ extension API {
         @Indirect public var details: ChatDetails?
         /// The member limit, including the owner. Zero means `max_group_members`.
         public var maxMembers: Int
-        /// Adds `user_ids` by the rules of Add instead of Invite. Requires a server key.
+        /// Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. It is implied for the tenant, and if
+        /// `users_change_members` is off.
         public var addDirectly: Bool
 
         public init(requestId: String = "", name: String = "", photo: String = "", announcement: String = "", userIds: [String] = [], permissions: Permissions? = nil, historyHidden: Bool = false, joinRule: JoinRule = .unspecified, encrypted: Bool = false, details: ChatDetails? = nil, maxMembers: Int = 0, addDirectly: Bool = false) {
@@ -3052,12 +3082,16 @@ extension API {
         public var userIds: [String]
         public var refused: [String]
         public var invited: [String]
+        /// With `details.external_id`: whether this call created the group. A retry with the same `request_id` gets the first
+        /// call's answer.
+        public var created: Bool
 
-        public init(conversationId: UInt64 = 0, userIds: [String] = [], refused: [String] = [], invited: [String] = []) {
+        public init(conversationId: UInt64 = 0, userIds: [String] = [], refused: [String] = [], invited: [String] = [], created: Bool = false) {
             self.conversationId = conversationId
             self.userIds = userIds
             self.refused = refused
             self.invited = invited
+            self.created = created
         }
 
         public init(from decoder: any Decoder) throws {
@@ -3066,6 +3100,7 @@ extension API {
             self.userIds = try json.decode("user_ids", [])
             self.refused = try json.decode("refused", [])
             self.invited = try json.decode("invited", [])
+            self.created = try json.decode("created", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -3074,6 +3109,7 @@ extension API {
             try json.encode("user_ids", self.userIds, unless: [])
             try json.encode("refused", self.refused, unless: [])
             try json.encode("invited", self.invited, unless: [])
+            try json.encode("created", self.created, unless: false)
         }
     }
 
@@ -3137,7 +3173,8 @@ extension API {
         }
     }
 
-    /// Custom is app-defined content. `type` is required, and determines the format of `data`.
+    /// Custom is app-defined content. `type` is required, and determines the format of `data`. The policy key
+    /// `reserved_custom_types` can leave types to server keys.
     public struct Custom: Codable, Equatable, Sendable {
         public var type: String
         public var data: String
@@ -3163,6 +3200,32 @@ extension API {
             try json.encode("type", self.type, unless: "")
             try json.encode("data", self.data, unless: "")
             try json.encode("quiet", self.quiet, unless: false)
+        }
+    }
+
+    /// A CustomField is a public, app-defined field of a user, such as a role or a rating. A user can have 16, whose keys
+    /// and values total at most 512 bytes. In a request, an empty value deletes the field, and omitted fields are kept.
+    public struct CustomField: Codable, Equatable, Sendable {
+        /// 1 to 32 ASCII letters, digits and underscores.
+        public var key: String
+        /// Text without control characters.
+        public var value: String
+
+        public init(key: String = "", value: String = "") {
+            self.key = key
+            self.value = value
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.key = try json.decode("key", "")
+            self.value = try json.decode("value", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("key", self.key, unless: "")
+            try json.encode("value", self.value, unless: "")
         }
     }
 
@@ -3201,6 +3264,30 @@ extension API {
             try json.encode("allows", self.allows, unless: [])
             try json.encode("denies", self.denies, unless: [])
             try json.encode("given", self.given, unless: false)
+        }
+    }
+
+    /// CustomTypeTotals contains the unread totals of the dialogs with one custom type.
+    public struct CustomTypeTotals: Codable, Equatable, Sendable {
+        /// Empty for the dialogs without a type.
+        public var customType: String
+        @Indirect public var totals: UnreadTotals?
+
+        public init(customType: String = "", totals: UnreadTotals? = nil) {
+            self.customType = customType
+            self.totals = totals
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.customType = try json.decode("custom_type", "")
+            self.totals = try json.decode("totals", nil)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("custom_type", self.customType, unless: "")
+            try json.encode("totals", self.totals, unless: nil)
         }
     }
 
@@ -3764,8 +3851,11 @@ extension API {
         public var encrypted: Bool
         /// The number of bots in a direct conversation or group. If there are any, call Bots.Menu.
         public var bots: Int
+        /// The app's data, such as the external ID, custom type and metadata. Absent if there is none. GroupChanged carries
+        /// each change.
+        @Indirect public var details: ChatDetails?
 
-        public init(type: ConversationType = .unspecified, name: String = "", photo: String = "", members: Int = 0, large: Bool = false, role: Role = .unspecified, permissions: Permissions? = nil, comments: Bool = false, signatures: Bool = false, protected: Bool = false, protectedByMe: Bool = false, discreet: Bool = false, username: String = "", pageOf: String = "", parentId: UInt64 = 0, customRights: MemberRights? = nil, slowModeSeconds: Int = 0, encrypted: Bool = false, bots: Int = 0) {
+        public init(type: ConversationType = .unspecified, name: String = "", photo: String = "", members: Int = 0, large: Bool = false, role: Role = .unspecified, permissions: Permissions? = nil, comments: Bool = false, signatures: Bool = false, protected: Bool = false, protectedByMe: Bool = false, discreet: Bool = false, username: String = "", pageOf: String = "", parentId: UInt64 = 0, customRights: MemberRights? = nil, slowModeSeconds: Int = 0, encrypted: Bool = false, bots: Int = 0, details: ChatDetails? = nil) {
             self.type = type
             self.name = name
             self.photo = photo
@@ -3785,6 +3875,7 @@ extension API {
             self.slowModeSeconds = slowModeSeconds
             self.encrypted = encrypted
             self.bots = bots
+            self.details = details
         }
 
         public init(from decoder: any Decoder) throws {
@@ -3808,6 +3899,7 @@ extension API {
             self.slowModeSeconds = try json.decode("slow_mode_seconds", 0)
             self.encrypted = try json.decode("encrypted", false)
             self.bots = try json.decode("bots", 0)
+            self.details = try json.decode("details", nil)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -3831,6 +3923,7 @@ extension API {
             try json.encode("slow_mode_seconds", self.slowModeSeconds, unless: 0)
             try json.encode("encrypted", self.encrypted, unless: false)
             try json.encode("bots", self.bots, unless: 0)
+            try json.encode("details", self.details, unless: nil)
         }
     }
 
@@ -5139,22 +5232,27 @@ extension API {
         public var conversationId: UInt64
         /// An invite link token, which lets a non-member preview the conversation.
         public var link: String
+        /// Replaces `conversation_id`. Requires a server key. See ChatDetails.
+        public var externalId: String
 
-        public init(conversationId: UInt64 = 0, link: String = "") {
+        public init(conversationId: UInt64 = 0, link: String = "", externalId: String = "") {
             self.conversationId = conversationId
             self.link = link
+            self.externalId = externalId
         }
 
         public init(from decoder: any Decoder) throws {
             let json = try FieldDecoder(decoder)
             self.conversationId = try json.decode("conversation_id", 0)
             self.link = try json.decode("link", "")
+            self.externalId = try json.decode("external_id", "")
         }
 
         public func encode(to encoder: any Encoder) throws {
             var json = FieldEncoder(encoder)
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("link", self.link, unless: "")
+            try json.encode("external_id", self.externalId, unless: "")
         }
     }
 
@@ -5214,7 +5312,7 @@ extension API {
         public var maxMembers: Int
         /// Whether the chat has received an import. See Imports.Authors.
         public var imported: Bool
-        /// Set only for the tenant. Users find the owner with Members.
+        /// Set only for the tenant, if there is an owner. Users find the owner with Members.
         public var ownerId: String
 
         public init(conversationId: UInt64 = 0, name: String = "", photo: String = "", announcement: String = "", members: Int = 0, permissions: Permissions? = nil, historyHidden: Bool = false, joinRule: JoinRule = .unspecified, createdAt: Int64 = 0, role: Role = .unspecified, type: ConversationType = .unspecified, signatures: Bool = false, comments: Bool = false, large: Bool = false, username: String = "", protected: Bool = false, rights: [RightKind] = [], roles: [CustomRole] = [], me: GroupMember? = nil, requests: Int = 0, needsApproval: Bool = false, requested: Bool = false, declinedUntil: Int64 = 0, originalsKeptMs: Int64 = 0, tribeId: UInt64 = 0, slowModeSeconds: Int = 0, encrypted: Bool = false, details: ChatDetails? = nil, maxMembers: Int = 0, imported: Bool = false, ownerId: String = "") {
@@ -5740,8 +5838,8 @@ extension API {
         }
     }
 
-    /// GroupChanged is sent to members when the name, announcement or settings change. It contains all current
-    /// values.
+    /// GroupChanged is sent to members when the name, announcement, details or settings change. It contains all
+    /// current values.
     public struct GroupChanged: Codable, Equatable, Sendable {
         public var name: String
         /// Set while the chat is public.
@@ -7132,8 +7230,13 @@ extension API {
         public var requests: Bool
         /// Return only hidden dialogs, whether or not they are archived.
         public var hidden: Bool
+        /// Return only dialogs with this `custom_type` in their ChatDetails. `totals` then counts only those. An empty string
+        /// selects the dialogs without a type.
+        public var customType: String?
+        /// Include the unread totals of each custom type, for example for the badges of tabs. They ignore `custom_type`.
+        public var totalsByType: Bool
 
-        public init(cursor: String = "", limit: Int = 0, archived: Bool = false, pinnedFirst: Bool = false, totals: Bool = false, people: Bool = false, requests: Bool = false, hidden: Bool = false) {
+        public init(cursor: String = "", limit: Int = 0, archived: Bool = false, pinnedFirst: Bool = false, totals: Bool = false, people: Bool = false, requests: Bool = false, hidden: Bool = false, customType: String? = nil, totalsByType: Bool = false) {
             self.cursor = cursor
             self.limit = limit
             self.archived = archived
@@ -7142,6 +7245,8 @@ extension API {
             self.people = people
             self.requests = requests
             self.hidden = hidden
+            self.customType = customType
+            self.totalsByType = totalsByType
         }
 
         public init(from decoder: any Decoder) throws {
@@ -7154,6 +7259,8 @@ extension API {
             self.people = try json.decode("people", false)
             self.requests = try json.decode("requests", false)
             self.hidden = try json.decode("hidden", false)
+            self.customType = try json.decode("custom_type", nil)
+            self.totalsByType = try json.decode("totals_by_type", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -7166,6 +7273,8 @@ extension API {
             try json.encode("people", self.people, unless: false)
             try json.encode("requests", self.requests, unless: false)
             try json.encode("hidden", self.hidden, unless: false)
+            try json.encode("custom_type", self.customType, unless: nil)
+            try json.encode("totals_by_type", self.totalsByType, unless: false)
         }
     }
 
@@ -7182,13 +7291,16 @@ extension API {
         /// Some chats are missing from `dialogs` and `totals`, because a part of the server's cluster is unavailable.
         /// Keep the chats that you already have, and try again later. It is also set if the list has several partitions.
         public var partial: Bool
+        /// If `totals_by_type` was requested, the first 100 types that have anything unread, sorted by type.
+        public var totalsByType: [CustomTypeTotals]
 
-        public init(dialogs: [DialogItem] = [], cursor: String = "", totals: UnreadTotals? = nil, people: [PersonItem] = [], partial: Bool = false) {
+        public init(dialogs: [DialogItem] = [], cursor: String = "", totals: UnreadTotals? = nil, people: [PersonItem] = [], partial: Bool = false, totalsByType: [CustomTypeTotals] = []) {
             self.dialogs = dialogs
             self.cursor = cursor
             self.totals = totals
             self.people = people
             self.partial = partial
+            self.totalsByType = totalsByType
         }
 
         public init(from decoder: any Decoder) throws {
@@ -7198,6 +7310,7 @@ extension API {
             self.totals = try json.decode("totals", nil)
             self.people = try json.decode("people", [])
             self.partial = try json.decode("partial", false)
+            self.totalsByType = try json.decode("totals_by_type", [])
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -7207,6 +7320,7 @@ extension API {
             try json.encode("totals", self.totals, unless: nil)
             try json.encode("people", self.people, unless: [])
             try json.encode("partial", self.partial, unless: false)
+            try json.encode("totals_by_type", self.totalsByType, unless: [])
         }
     }
 
@@ -8021,8 +8135,14 @@ extension API {
         public var now: Int64
         /// If greater than 1, the factor by which `kith dev --clock` speeds up the server's clock.
         public var clockSpeed: Int
+        /// Whether `users_create_chats` is off for the caller.
+        public var cannotCreateChats: Bool
+        /// Whether `users_change_members` is off for the caller.
+        public var cannotChangeMembers: Bool
+        /// Whether `users_change_profiles` is off for the caller.
+        public var cannotChangeProfiles: Bool
 
-        public init(editMs: Int64 = 0, revokeDirectMs: Int64 = 0, revokeGroupMs: Int64 = 0, revokeDirectByEither: Bool = false, clearDirect: Bool = false, now: Int64 = 0, clockSpeed: Int = 0) {
+        public init(editMs: Int64 = 0, revokeDirectMs: Int64 = 0, revokeGroupMs: Int64 = 0, revokeDirectByEither: Bool = false, clearDirect: Bool = false, now: Int64 = 0, clockSpeed: Int = 0, cannotCreateChats: Bool = false, cannotChangeMembers: Bool = false, cannotChangeProfiles: Bool = false) {
             self.editMs = editMs
             self.revokeDirectMs = revokeDirectMs
             self.revokeGroupMs = revokeGroupMs
@@ -8030,6 +8150,9 @@ extension API {
             self.clearDirect = clearDirect
             self.now = now
             self.clockSpeed = clockSpeed
+            self.cannotCreateChats = cannotCreateChats
+            self.cannotChangeMembers = cannotChangeMembers
+            self.cannotChangeProfiles = cannotChangeProfiles
         }
 
         public init(from decoder: any Decoder) throws {
@@ -8041,6 +8164,9 @@ extension API {
             self.clearDirect = try json.decode("clear_direct", false)
             self.now = try json.decode("now", 0)
             self.clockSpeed = try json.decode("clock_speed", 0)
+            self.cannotCreateChats = try json.decode("cannot_create_chats", false)
+            self.cannotChangeMembers = try json.decode("cannot_change_members", false)
+            self.cannotChangeProfiles = try json.decode("cannot_change_profiles", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -8052,6 +8178,9 @@ extension API {
             try json.encode("clear_direct", self.clearDirect, unless: false)
             try json.encode("now", self.now, unless: 0)
             try json.encode("clock_speed", self.clockSpeed, unless: 0)
+            try json.encode("cannot_create_chats", self.cannotCreateChats, unless: false)
+            try json.encode("cannot_change_members", self.cannotChangeMembers, unless: false)
+            try json.encode("cannot_change_profiles", self.cannotChangeProfiles, unless: false)
         }
     }
 
@@ -8591,8 +8720,10 @@ extension API {
         public var phoneNumber: String
         /// True if this user is an AI assistant. See Assistants.
         public var assistant: Bool
+        /// Sorted by key. Visible to everyone.
+        public var customFields: [CustomField]
 
-        public init(userId: String = "", firstName: String = "", lastName: String = "", username: String = "", avatar: String = "", bio: String = "", presence: PersonPresence? = nil, contactName: ContactName? = nil, friend: Bool = false, blocked: Bool = false, mayWrite: Bool = false, mayInvite: Bool = false, gone: Bool = false, gender: String = "", mark: Mark = .unspecified, followers: Int = 0, followed: Int = 0, phoneNumber: String = "", assistant: Bool = false) {
+        public init(userId: String = "", firstName: String = "", lastName: String = "", username: String = "", avatar: String = "", bio: String = "", presence: PersonPresence? = nil, contactName: ContactName? = nil, friend: Bool = false, blocked: Bool = false, mayWrite: Bool = false, mayInvite: Bool = false, gone: Bool = false, gender: String = "", mark: Mark = .unspecified, followers: Int = 0, followed: Int = 0, phoneNumber: String = "", assistant: Bool = false, customFields: [CustomField] = []) {
             self.userId = userId
             self.firstName = firstName
             self.lastName = lastName
@@ -8612,6 +8743,7 @@ extension API {
             self.followed = followed
             self.phoneNumber = phoneNumber
             self.assistant = assistant
+            self.customFields = customFields
         }
 
         public init(from decoder: any Decoder) throws {
@@ -8635,6 +8767,7 @@ extension API {
             self.followed = try json.decode("followed", 0)
             self.phoneNumber = try json.decode("phone_number", "")
             self.assistant = try json.decode("assistant", false)
+            self.customFields = try json.decode("custom_fields", [])
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -8658,6 +8791,7 @@ extension API {
             try json.encode("followed", self.followed, unless: 0)
             try json.encode("phone_number", self.phoneNumber, unless: "")
             try json.encode("assistant", self.assistant, unless: false)
+            try json.encode("custom_fields", self.customFields, unless: [])
         }
     }
 
@@ -12532,7 +12666,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "81dddccc1a077eb2"
+    static let schemaVersion = "ac196a9dfa526bb3"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

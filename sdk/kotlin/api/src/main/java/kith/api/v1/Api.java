@@ -15,7 +15,7 @@ public final class Api {
       return new Method<>("Messages.Send", SendRequest.getDefaultInstance(), SendResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Messages.Edit replaces the content of a message and emits MessageEdited. Only the author can edit a message, and only within `edit_window`; later calls fail with `edit_window_expired`. Forwarded messages, polls, live locations and view-once images cannot be edited. */
+    /** Messages.Edit replaces the content of a message and emits MessageEdited. Only the author can edit a message, and only within `edit_window`; later calls fail with `edit_window_expired`. Forwarded messages, polls, live locations and view-once images cannot be edited. <p>As the tenant, a server key can edit system messages, at any time. */
     public static Method<EditRequest, EditResponse> edit() {
       return new Method<>("Messages.Edit", EditRequest.getDefaultInstance(), EditResponse.getDefaultInstance(), 0, 2, 1);
     }
@@ -40,7 +40,7 @@ public final class Api {
       return new Method<>("Messages.Forward", ForwardRequest.getDefaultInstance(), ForwardResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Messages.Limits returns the time limits for editing and revoking messages, so that clients can hide unavailable actions. The limits change only when the server restarts, so call it once per connection. */
+    /** Messages.Limits returns the time limits for editing and revoking messages, and what only server keys can do, so that clients can hide unavailable actions. The limits change only when the server restarts, so call it once per connection. */
     public static Method<MessageLimitsRequest, MessageLimitsResponse> limits() {
       return new Method<>("Messages.Limits", MessageLimitsRequest.getDefaultInstance(), MessageLimitsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
@@ -630,7 +630,7 @@ public final class Api {
   public static final class Groups {
     private Groups() {}
 
-    /** Groups.Create creates a group owned by the caller, and optionally invites its first members. Any user can call it. */
+    /** Groups.Create creates a group owned by the caller, and optionally invites its first members. <p>As the tenant, it creates a group without an owner, and adds `user_ids` by the rules of Add. Such a group stays open when its last member is removed, until it is dissolved or all its current and former members are erased. <p>With `details.external_id`, the call is idempotent forever. If the group exists, Create changes nothing and returns its ID without `created`. If that group has been dissolved or has closed, Create fails with `external_id_retired`, because an external ID never refers to a second group. */
     public static Method<CreateGroupRequest, CreateGroupResponse> create() {
       return new Method<>("Groups.Create", CreateGroupRequest.getDefaultInstance(), CreateGroupResponse.getDefaultInstance(), 0, 1, 0);
     }
@@ -640,7 +640,7 @@ public final class Api {
       return new Method<>("Groups.List", ListGroupsRequest.getDefaultInstance(), ListGroupsResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
     }
 
-    /** Groups.Get returns a conversation's name and settings, and the caller's rights in it. Non-members get a preview if they can join or request to join, and `conversation_not_found` otherwise. */
+    /** Groups.Get returns a conversation's name and settings, and the caller's rights in it. Non-members get a preview if they can join or request to join, and `conversation_not_found` otherwise. A server key can also find a group by its `external_id`. */
     public static Method<GetGroupRequest, GetGroupResponse> get() {
       return new Method<>("Groups.Get", GetGroupRequest.getDefaultInstance(), GetGroupResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -655,12 +655,12 @@ public final class Api {
       return new Method<>("Groups.Activity", GroupActivityRequest.getDefaultInstance(), GroupActivityResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right. <p>A user receives an invitation instead of being added if their privacy settings do not let the caller add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations expire after `invitation_window`. Clients should handle `too_many_members` and `daily_invitation_limit_reached`. <p>If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a join request, and bots and assistants are refused. <p>An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the block from that. */
+    /** Groups.Invite adds users to a conversation or sends them invitations. It requires the INVITE right. <p>A user receives an invitation instead of being added if their privacy settings do not let the caller add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations expire after `invitation_window`. Clients should handle `too_many_members` and `daily_invitation_limit_reached`. <p>If the join rule is BY_REQUEST, a caller without the APPROVE right adds no one. Their invitees must send a join request, and bots and assistants are refused. <p>An invitation stops working when its senders lose the INVITE right or block the invitee, who can infer the block from that. <p>If `users_change_members` is off, users cannot accept invitations, so a server key's call follows the rules of Add. */
     public static Method<InviteRequest, InviteResponse> invite() {
       return new Method<>("Groups.Invite", InviteRequest.getDefaultInstance(), InviteResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Groups.Add makes up to `max_invites` users members immediately, without invitations or daily limits. It requires a server key, and skips current members. <p>It adds no one if a user does not exist (`user_not_found`), or is banned or a minor whom the owner could not add (`user_not_addable`). The privacy settings of adults do not apply. <p>HTTP only. Requires a server key. */
+    /** Groups.Add makes up to `max_invites` users members immediately, without invitations or daily limits. It requires a server key, and skips current members. <p>It adds no one if a user does not exist (`user_not_found`), or is banned or a minor whom the owner could not add (`user_not_addable`). The privacy settings of adults do not apply. In a group that the tenant created without an owner, those of minors do not apply either. <p>HTTP only. Requires a server key. */
     public static Method<AddGroupMembersRequest, AddGroupMembersResponse> add() {
       return new Method<>("Groups.Add", AddGroupMembersRequest.getDefaultInstance(), AddGroupMembersResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 2, 1);
     }
@@ -2655,7 +2655,7 @@ public final class Api {
   public static final class Users {
     private Users() {}
 
-    /** Users.Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and returns `created` as false. <p>HTTP only. Requires a server key. */
+    /** Users.Create creates a user, even if sign-up is closed, and sets the profile fields that are in the request. If the user already exists, it updates only those fields, and returns `created` as false. Repeating a call changes nothing. <p>HTTP only. Requires a server key. */
     public static Method<CreateUserRequest, CreateUserResponse> create() {
       return new Method<>("Users.Create", CreateUserRequest.getDefaultInstance(), CreateUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
     }
@@ -2665,7 +2665,7 @@ public final class Api {
       return new Method<>("Users.List", ListUsersRequest.getDefaultInstance(), ListUsersResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
     }
 
-    /** Users.Get returns a user's name, creation time, online status, suspension and metadata. It fails with `user_not_found` if the user does not exist. <p>HTTP only. Requires a server key. */
+    /** Users.Get returns a user's profile, creation time, online status, suspension and metadata. It fails with `user_not_found` if the user does not exist. <p>HTTP only. Requires a server key. */
     public static Method<GetUserRequest, GetUserResponse> get() {
       return new Method<>("Users.Get", GetUserRequest.getDefaultInstance(), GetUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
     }
@@ -2865,7 +2865,7 @@ public final class Api {
   public static final class Profiles {
     private Profiles() {}
 
-    /** Profiles.Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`). */
+    /** Profiles.Change updates the caller's name, avatar, bio, gender, custom fields or displayed phone number. A profile must have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`). */
     public static Method<ChangeProfileRequest, ChangeProfileResponse> change() {
       return new Method<>("Profiles.Change", ChangeProfileRequest.getDefaultInstance(), ChangeProfileResponse.getDefaultInstance(), 0, 1, 0);
     }
