@@ -2,11 +2,29 @@ package conversation
 
 import (
 	"slices"
+	"strings"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 )
+
+// The values of the policy key reserved_custom_types.
+const (
+	reserveNone     = "none"
+	reservePrefixed = "prefixed"
+	reserveAll      = "all"
+)
+
+// reservedTypePrefix starts the custom types that reservePrefixed leaves to server keys.
+const reservedTypePrefix = "app."
+
+var reservedCustomTypes = policy.NewChoice("reserved_custom_types", reserveNone, policy.Setting[string]{
+	Choices:  []string{reserveNone, reservePrefixed, reserveAll},
+	Profiles: map[string]string{"embedded": reserveAll},
+	About: "says which custom message types only server keys can send, edit, schedule or forward: none, those that start with \"" + reservedTypePrefix +
+		"\", or all. It cannot apply to end-to-end encrypted messages.",
+})
 
 // Content declares a content type that a feature owns. The rules apply to Custom messages and text
 // entities of that type. Undeclared types are stored unchanged.
@@ -24,12 +42,22 @@ func validateCustom(v entity.Viewer, c *pb.Custom, own []string) error {
 	switch {
 	case c.GetType() == "":
 		return entity.ErrFieldRequired.With("custom.type")
+	case !declared && isLeftToKeys(v, c.Type):
+		return errReservedContentType.With(c.Type)
 	case !declared || slices.Contains(own, c.Type):
 		return nil
 	case rules.Custom == nil:
 		return errReservedContentType.With(c.Type)
 	}
 	return rules.Custom(v.Policy(), c.Data)
+}
+
+// isLeftToKeys reports whether the policy forbids the caller to put an app's custom type into this conversation. Elsewhere,
+// such as in a report, a user may quote any type.
+func isLeftToKeys(v entity.Viewer, customType string) bool {
+	mode := reservedCustomTypes.Of(v)
+	isReserved := mode == reserveAll || mode == reservePrefixed && strings.HasPrefix(customType, reservedTypePrefix)
+	return isReserved && v.Caller().Key() == "" && v.Self().Kind == pb.Kind_CONVERSATION
 }
 
 func validateEntityRules(v entity.Viewer, e *pb.TextEntity, own []string) error {

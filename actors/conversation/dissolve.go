@@ -66,7 +66,7 @@ func ClearNames(tx *entity.Tx) {
 func ReviewReaders(tx *entity.Tx) {
 	info := Of(tx)
 	isChat := info.GetType() == pb.Conversation_GROUP || info.GetType() == pb.Conversation_CHANNEL
-	if isChat && (info.Abandoned || info.Members == 0 && info.DissolvedAt == 0) {
+	if isChat && (info.Abandoned || IsDeserted(info) && info.DissolvedAt == 0) {
 		tx.TellAtAnonymous(nil, tx.Soon(), &pb.EraseUnreadableRequest{})
 	}
 }

@@ -50,7 +50,7 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	}
 	info.Erased++
 	Info.Put(tx, info)
-	if info.Members == 0 {
+	if IsDeserted(info) {
 		DropPhoto(tx)
 	}
 	ReviewReaders(tx)
@@ -69,9 +69,10 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 }
 
 // AllMembersErased reports whether every current and former member, apart from bots and assistants, has been
-// erased. If so, it also calls ClearNames. It is false for a thread, whose readers are its parent's members.
+// erased. If so, it also calls ClearNames. It is false for a thread, whose readers are its parent's members, and for a
+// group that the app keeps open.
 func AllMembersErased(tx *entity.Tx) bool {
-	if IsThread(tx) {
+	if IsThread(tx) || Of(tx).GetAppOwned() {
 		return false
 	}
 	for _, m := range Members.Scan(tx, nil) {

@@ -80,6 +80,8 @@ var (
 		"a link must be a valid URL that starts with https:// or http://")
 	errOverlappingTextEntities = entity.DefineError(entity.Invalid, "overlapping_text_entities",
 		"formatted ranges must not overlap partially; nest one inside the other, or split it")
+	errMetadataTooDeep = entity.DefineError(entity.TooLarge, "metadata_too_deep",
+		"the JSON in details.metadata is nested too deeply; use at most {limit} levels")
 	errReservedContentType = entity.DefineError(entity.Denied, "reserved_content_type",
 		"messages of type \"{type}\" can be created only by the server")
 	errReservedTextEntityType = entity.DefineError(entity.Denied, "reserved_text_entity_type",

@@ -27,7 +27,7 @@ var (
 
 // UserImports controls whether users can import chats.
 var UserImports = policy.NewBool("user_imports", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"kaliu": false, "baba": false, "easemob": false, "chatters": false},
+	Profiles: map[string]bool{"kaliu": false, "baba": false, "easemob": false, "chatters": false, "embedded": false},
 	About: "lets users create a group from a chat that they exported from another messenger. Server keys can always import. " +
 		"Users cannot while a webhook or callback checks messages before they are sent."})
 

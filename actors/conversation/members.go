@@ -310,7 +310,7 @@ func RemoveMember(tx *entity.Tx, said proto.Message, user string) {
 	deactivateMember(tx, info, key, seq)
 	info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 	Info.Put(tx, info)
-	if info.Members == 0 {
+	if IsDeserted(info) {
 		DropPhoto(tx)
 		DeleteDetails(tx)
 		ReviewReaders(tx)

@@ -14,7 +14,7 @@ import (
 
 // PublicChats controls whether groups and channels can be public.
 var PublicChats = policy.NewBool("public_chats", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"easemob": false},
+	Profiles: map[string]bool{"easemob": false, "embedded": false},
 	About: "lets owners give a group or channel a username, so that any signed-in user can find it and read it without joining. " +
 		"The easemob profile disables it because its clients would not warn authors."})
 

@@ -10,7 +10,7 @@ import (
 // published to the web.
 
 var publicPages = policy.NewBool("public_pages", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"easemob": false},
+	Profiles: map[string]bool{"easemob": false, "embedded": false},
 	About: "gives each public tribe a web page at /t/ID that anyone, including search engines, can read without an account. It " +
 		"shows only posts made public while this setting was on. With the built-in sign-in, it defaults to false unless sign_up is open. The easemob profile disables it because its clients would " +
 		"not warn authors."})

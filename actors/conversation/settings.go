@@ -18,6 +18,9 @@ func IsManaged(info *pb.Conversation) bool {
 	return is == pb.Conversation_GROUP || is == pb.Conversation_CHANNEL || is == pb.Conversation_TRIBE
 }
 
+// IsDeserted reports whether the last member has gone, which closes a conversation unless the app's backend can add others.
+func IsDeserted(info *pb.Conversation) bool { return info.GetMembers() == 0 && !info.GetAppOwned() }
+
 // MergePermissions copies the permissions that are set in change to p.
 func MergePermissions(p, change *pb.Permissions) {
 	if change == nil {

@@ -45,6 +45,8 @@ var (
 		"{method} must be called as a user; set the Kith-User header to a user id")
 	errServerKeyRequired = DefineError(Denied, "server_key_required",
 		"{method} requires a server key, without the Kith-User header")
+	errServerKeyOnly = DefineError(Denied, "server_key_only",
+		"only the app's backend can do this, because the policy key {key} is off")
 	errHTTPOnly = DefineError(Unsupported, "http_only",
 		"{method} is available only over HTTP")
 	ErrTooManyPendingJobs = DefineError(Exhausted, "too_many_pending_jobs",

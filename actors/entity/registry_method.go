@@ -52,6 +52,9 @@ type Method struct {
 	state         protoreflect.FieldDescriptor // enum field that has an (ends) value, or nil
 	post          protoreflect.FieldDescriptor // field with the post whose thread is the target, or nil
 	usernameField protoreflect.FieldDescriptor // field that can contain a username, or nil
+	externalID    fieldPath                    // field that replaces the other ways to name the target, or nil
+	needs         []need                       // permissions that users need for the command
+	asTenantSince uint32                       // the Contract version that added AsTenant, or 0
 	kind          *KindRules                   // rules of the target entity
 	epochs        *epochRules                  // nil if the request has no epoch
 	creates       bool
@@ -112,6 +115,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		Limited:       op.GetLimited(),
 		Revokes:       op.GetRevokes(),
+		asTenantSince: op.GetAsTenantSince(),
 		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }
@@ -182,6 +186,12 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	var err error
 	if m.epochs, err = newEpochRules(m, in); err != nil {
 		return nil, err
+	}
+	if m.externalID, err = parseFieldPath(in, op.GetExternalId()); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	if !readOnly {
+		m.needs = needsOf(op, in)
 	}
 	return m, checkSince(name, m.Since)
 }
@@ -268,6 +278,9 @@ func (m *Method) HasSecretTarget() bool {
 
 // target returns the entity that must run c.
 func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
+	if id, ok := m.externalID.in(c.Req); ok {
+		return m.externalTarget(c, secret, id)
+	}
 	t := c.Caller.Tenant
 	switch {
 	case m.creates && m.to != nil:

@@ -223,6 +223,9 @@ func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
 	if tx.ref.IsAssistant() {
 		return nil, errAssistantHasNoAccount
 	}
+	if err := Public(c.Method.checkPermissions(tx, c.Req)); err != nil {
+		return nil, err
+	}
 	if gone := c.Method.kind.CheckErased; gone != nil {
 		if err := Public(gone(tx, c.Req)); err != nil {
 			return nil, err

@@ -10,13 +10,14 @@ import (
 
 // profiles lists the built-in profiles. Their values are declared with each policy key.
 var profiles = []string{
-	"standard", // the default value of every key; each other product requires a date of birth or expires data
+	"standard", // the default value of every key; each of the next four requires a date of birth or expires data
 	"kaliu",
 	"baba",
 	"easemob",
 	"chatters",
-	"dev",   // no rate limits, and tokens may be valid for years
-	"bench", // no rate limits, and many sessions for each user
+	"embedded", // chat inside another product, whose backend creates the chats and names the users
+	"dev",      // no rate limits, and tokens may be valid for years
+	"bench",    // no rate limits, and many sessions for each user
 }
 
 var snakeCase = regexp.MustCompile(`^[a-z0-9]+(_[a-z0-9]+)*$`)

@@ -91,6 +91,9 @@ func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest)
 	card.Blocked = HasBlocked(v, other.Caller)
 	if card.Blocked { // A blocked user could send messages through their bio. The name is kept to identify them.
 		card.Bio = ""
+		if entity.UsersMay(v, pb.Op_CHANGE_PROFILES) {
+			card.CustomFields = nil
+		}
 	}
 	card.ContactName = ContactName(v, other.Caller)
 	if !May(v, other, pb.PrivacyAction_SEE_PRESENCE).Allowed {

@@ -11,7 +11,7 @@ var Identities = entity.OneRow[pb.Identity]()
 
 // Encryption is set if the tenant allows end-to-end encryption.
 var Encryption = policy.NewBool("end_to_end_encryption", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"easemob": false},
+	Profiles: map[string]bool{"easemob": false, "embedded": false},
 	About:    "lets users start end-to-end encrypted chats, which the server cannot read, search or moderate."})
 
 // ErrEncryptionDisabled means that the tenant has turned Encryption off.

@@ -24,12 +24,12 @@ var (
 const MaxFriendQuestions = 3
 
 var messageRequests = policy.NewBool("message_requests", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"easemob": false},
+	Profiles: map[string]bool{"easemob": false, "embedded": false},
 	About:    "makes a stranger's first message a request, unless the recipient allows everyone. Turning it off affects only new accounts."})
 
 // GenderAndInterests reports whether users can enter their gender and interests.
 var GenderAndInterests = policy.NewBool("gender_and_interests", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"chatters": false},
+	Profiles: map[string]bool{"chatters": false, "embedded": false},
 	About: "lets users add a gender to their profile, list their interests, and filter people nearby by both. Turning it off hides " +
 		"the stored values."})
 

@@ -24,6 +24,7 @@ var SignUpMode = policy.NewChoice("sign_up", SignUpInvited, policy.Setting[strin
 		"baba":     SignUpOpen,
 		"easemob":  SignUpOpen,
 		"chatters": SignUpOpen,
+		"embedded": SignUpClosed,
 		"dev":      SignUpOpen,
 		"bench":    SignUpOpen,
 	},

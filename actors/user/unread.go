@@ -13,11 +13,12 @@ import (
 // A DialogSummary is a compact pb.DialogSummaryResponse. It is zero if the user is not a member, which lasts until the
 // conversation's tell has updated the dialog.
 type DialogSummary struct {
-	At       int64 // the time of the last message in Unix milliseconds, or 0
-	Unread   uint16
-	Mentions uint16
-	Deleted  bool // the user has deleted the chat, and has received no message since
-	Damaged  bool // the conversation cannot be read
+	CustomType string // as in pb.ChatDetails
+	At         int64  // the time of the last message in Unix milliseconds, or 0
+	Unread     uint16
+	Mentions   uint16
+	Deleted    bool // the user has deleted the chat, and has received no message since
+	Damaged    bool // the conversation cannot be read
 }
 
 // Summaries returns a summary for each dialog of list that wanted selects. It asks only the conversations that have
@@ -34,16 +35,18 @@ func Summaries(v *entity.View, list DialogList, wanted func(*DialogRow) bool) en
 		Wanted:  func(i int) bool { return wanted(&list.Rows[i]) },
 		Request: func(id uint64) proto.Message { return &pb.DialogSummaryRequest{ConversationId: id, Count: true} },
 		Value:   summaryOf,
+		Bytes:   func(s DialogSummary) int { return len(s.CustomType) },
 	})
 }
 
 func summaryOf(a entity.Answer[*pb.DialogSummaryResponse]) DialogSummary {
 	return DialogSummary{
-		At:       a.Reply.GetAt(),
-		Unread:   uint16(min(a.Reply.GetUnread(), math.MaxUint16)),
-		Mentions: uint16(min(a.Reply.GetMentions(), math.MaxUint16)),
-		Deleted:  a.Reply.GetDeleted(),
-		Damaged:  a.Err != nil && a.Err.Code == entity.Damaged,
+		CustomType: a.Reply.GetCustomType(),
+		At:         a.Reply.GetAt(),
+		Unread:     uint16(min(a.Reply.GetUnread(), math.MaxUint16)),
+		Mentions:   uint16(min(a.Reply.GetMentions(), math.MaxUint16)),
+		Deleted:    a.Reply.GetDeleted(),
+		Damaged:    a.Err != nil && a.Err.Code == entity.Damaged,
 	}
 }
 

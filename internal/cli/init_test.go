@@ -42,7 +42,7 @@ func TestInit_WritesAnswers(t *testing.T) {
 
 func TestInit_EveryProfileStartsWithoutWarnings(t *testing.T) {
 	t.Parallel()
-	for _, profile := range []string{"standard", "kaliu", "baba", "easemob", "chatters"} {
+	for _, profile := range []string{"standard", "kaliu", "baba", "easemob", "chatters", "embedded"} {
 		c := newInitCmd(t.TempDir())
 		must(t, runInit(c, "chat.example.com", "proxy", profile, ""))
 		flags := servertest.Flags("")

@@ -255,7 +255,7 @@ func TestLoad_ErrorsListAllowedValues(t *testing.T) {
 		{`tls.cert = "cert.pem"`, "tls.key is missing"},
 		{`listen.tcp = "8003"`, `listen.tcp is "8003"; it must be host:port`},
 		{`listen.tcp = "127.0.0.1:8000"`, "listen.ws and listen.tcp are both 127.0.0.1:8000"},
-		{`[tenants.acme]`, "tenants.acme.profile is missing; it must be one of standard, kaliu, baba, easemob, chatters, dev, bench"},
+		{`[tenants.acme]`, "tenants.acme.profile is missing; it must be one of standard, kaliu, baba, easemob, chatters, embedded, dev, bench"},
 		{`[tenants.acme]` + "\n" + `profile = "chater"`, `tenants.acme.profile is "chater"; it must be one of`},
 		{`[tenants.acme]` + "\n" + `profile = 1`, "tenants.acme.profile is 1; it must be a quoted string"},
 		{`[tenants.Acme]`, "tenants.Acme is not a valid tenant name"},

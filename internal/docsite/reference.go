@@ -133,6 +133,9 @@ func (m *method) access() string {
 	case pb.Op_PRIVATE_ONLY:
 		says += " Limited users cannot use it in public conversations or with strangers."
 	}
+	for _, p := range m.Needs(m.New()) {
+		says += " If `users_" + strings.ToLower(p.String()) + "` is off, only a server key can call it."
+	}
 	if m.Pace > 0 {
 		says += " Calling it again within " + formatValue(m.Pace, "") + " has no effect."
 	}

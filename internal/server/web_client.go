@@ -15,7 +15,10 @@ import (
 const featuresPath = "/features.json"
 
 // featureKeys are the policy keys that featuresPath reports. Other features report their state in their own methods.
-var featureKeys = []string{"friends", "followers", "tribes", "rooms", "public_chats", "public_pages"}
+var featureKeys = []string{
+	"friends", "followers", "tribes", "rooms", "public_chats", "public_pages",
+	"users_create_chats", "users_change_members", "users_change_profiles",
+}
 
 // loadWebClient prepares the web client's files, unless it is disabled.
 func (n *Node) loadWebClient() (err error) {

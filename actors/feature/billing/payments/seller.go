@@ -87,7 +87,7 @@ func validateShipping(options []*pb.ShippingOption, base int64) error {
 // the tenant's webhook rejects the receipt.
 func announcePayment(tx *entity.Tx, o *pb.StoredOrder) {
 	chat := entity.Conversation(tx.Self().Tenant, tx.DirectNumber(o.UserId, o.BotId))
-	if chat.ID != o.ConversationId {
+	if chat.ID != o.ConversationId && entity.RequirePermission(tx, pb.Op_CREATE_CHATS) == nil {
 		tx.Tell(chat, &pb.OpenDirectRequest{UserId: o.BotId})
 	}
 	postReceiptOf(tx, o)

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 
+	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/user"
@@ -30,20 +31,20 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 	if err != nil {
 		return nil, err
 	}
+	if err := conversation.ValidateCustomType("custom_type", req.GetCustomType()); err != nil {
+		return nil, err
+	}
 	room := budgetFor(req.People)
 	limit = min(limit, entity.QueryAsks.Of(v)/2/room.asks) // Leave half of the query budget for nested asks.
 	resp := &pb.ListDialogsResponse{}
-	if req.Totals {
-		resp.Totals = &pb.UnreadTotals{}
-	}
 	dialogs := user.ListDialogs(v, from.part)
 	if dialogs.End != 0 {
 		resp.Cursor = cursor{part: dialogs.End}.String()
 	}
-	resp.Partial = dialogs.End != 0 || from.part != 0 && req.Totals
+	resp.Partial = dialogs.End != 0 || from.part != 0 && (req.Totals || req.TotalsByType)
 	first := selectPage(v, req, dialogs, from.last, limit+1, resp)
 	states := prefetchStates(v, stateRequests(first), limit, req.People)
-	if n := fill(v, resp, first[:min(len(first), limit)], states, room.bytes); n < len(first) {
+	if n := fill(v, resp, first[:min(len(first), limit)], states, room.bytes-entity.EncodedSize(resp)); n < len(first) {
 		resp.Cursor = cursor{from.part, first[n-1]}.String()
 	}
 	if req.People {
@@ -84,10 +85,11 @@ func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listEntry, states 
 	return len(all)
 }
 
-// selectPage returns the first limit dialogs that follow after in list order. It updates resp.Totals and resp.Partial.
+// selectPage returns the first limit dialogs that follow after in list order. It also sets the totals in resp, and
+// updates resp.Partial.
 func selectPage(v *entity.View, req *pb.ListDialogsRequest, dialogs user.DialogList, after listEntry, limit int, resp *pb.ListDialogsResponse) []listEntry {
-	totals := resp.Totals
 	now := v.Now().UnixMilli()
+	totals := newTally(req, now)
 	wanted := func(d *user.DialogRow) bool { return matchesFilter(req, d) || totals != nil && isRequest(d) }
 	summaries := user.Summaries(v, dialogs, wanted)
 	var first []listEntry
@@ -104,16 +106,19 @@ func selectPage(v *entity.View, req *pb.ListDialogsRequest, dialogs user.DialogL
 		case isRequest(d) && seen.At == 0 && !seen.Damaged: // Hide a request until it contains a message.
 			continue
 		case isRequest(d) && totals != nil:
-			totals.Requests++
+			totals.addRequest(seen)
 			if isMainList(req) && !d.Hidden {
-				count(totals, seen, d, now)
+				totals.add(seen, d)
 			}
 		}
 		if !listed || seen.Deleted {
 			continue
 		}
 		if totals != nil {
-			count(totals, seen, d, now)
+			totals.add(seen, d)
+		}
+		if !matchesType(req, seen) {
+			continue
 		}
 		l := listEntry{math.MaxUint32, sortTime(d.JoinedAt, seen.At, now), dialogs.IDs[i]}
 		if req.PinnedFirst && d.Pinned != 0 {
@@ -124,7 +129,14 @@ func selectPage(v *entity.View, req *pb.ListDialogsRequest, dialogs user.DialogL
 			first = entity.KeepFirst(first, limit, l, order)
 		}
 	}
+	if totals != nil {
+		totals.writeTo(resp)
+	}
 	return first
+}
+
+func matchesType(req *pb.ListDialogsRequest, seen *user.DialogSummary) bool {
+	return req.CustomType == nil || *req.CustomType == seen.CustomType
 }
 
 func isMainList(req *pb.ListDialogsRequest) bool {
@@ -174,21 +186,6 @@ func order(a, b listEntry) int {
 func itemOf(v *entity.View, id uint64) *pb.DialogItem {
 	d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 	return &pb.DialogItem{ConversationId: id, Peer: d.GetPeer(), JoinedAt: d.GetJoinedAt(), Settings: d.GetSettings().CloneVT(), Side: d.GetSide()}
-}
-
-// count adds the unread messages and mentions of a dialog to the totals.
-func count(t *pb.UnreadTotals, seen *user.DialogSummary, d *user.DialogRow, now int64) {
-	unread := &t.Unread
-	dialogs := &t.Dialogs
-	if d.Muted(now) {
-		unread = &t.UnreadMuted
-		dialogs = &t.DialogsMuted
-	}
-	*unread += uint64(seen.Unread)
-	if seen.Unread > 0 || d.UnreadMark {
-		*dialogs++
-	}
-	t.Mentions += uint64(seen.Mentions)
 }
 
 // A cursor identifies a partition of up to user.MaxListedDialogs, and the last dialog returned from it. If last is

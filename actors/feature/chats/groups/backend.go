@@ -23,6 +23,32 @@ const (
 	maxDialogsScanned = 1500
 )
 
+// existingGroup answers a Create whose external ID leads to a conversation that exists.
+func existingGroup(tx *entity.Tx, externalID string) (*pb.CreateGroupResponse, error) {
+	switch {
+	case !conversation.HasExternalID(&tx.View, externalID): // The probability is 2^-52 for each conversation of the tenant.
+		return nil, errExternalIDCollision
+	case closed(tx):
+		return nil, errExternalIDRetired
+	}
+	return &pb.CreateGroupResponse{ConversationId: tx.Self().ID}, nil
+}
+
+// skipsInvitations reports whether the caller's invitees become members at once, because there is no inviter, or because
+// they could not accept.
+func skipsInvitations(v entity.Viewer) bool {
+	return v.Caller().IsTenant() || v.Caller().Key() != "" && !entity.UsersMay(v, pb.Op_CHANGE_MEMBERS)
+}
+
+// releaseFromApp makes a group that the tenant created an ordinary one, which closes with its last member.
+func releaseFromApp(tx *entity.Tx) {
+	if conversation.Of(tx).AppOwned {
+		info := conversation.Info.Edit(tx)
+		info.AppOwned = false
+		conversation.Info.Put(tx, info)
+	}
+}
+
 // add fails if one user is rejected, so that callers need not inspect a partial result. It skips adults' privacy
 // settings, because a server key could join as the user anyway.
 func add(tx *entity.Tx, req *pb.AddGroupMembersRequest) (*pb.AddGroupMembersResponse, error) {
@@ -51,7 +77,7 @@ func addDirectly(tx *entity.Tx, users []string) (added []string, err error) {
 		}
 		if _, isMember := conversation.Member(tx, id); !isMember && !slices.Contains(added, id) {
 			added = append(added, id)
-			asks = append(asks, &pb.MayAddRequest{UserId: id, OwnerId: owner})
+			asks = append(asks, &pb.MayAddRequest{UserId: id, OwnerId: owner, AppOwned: conversation.Of(tx).AppOwned})
 		}
 	}
 	if len(added) == 0 {
@@ -72,6 +98,9 @@ func addDirectly(tx *entity.Tx, users []string) (added []string, err error) {
 func mayAddDirectly(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || account.CreatedAt == 0 && !user.Bots.Has(v) {
 		return nil, user.ErrNotFound.With(req.UserId)
+	}
+	if req.AppOwned { // No adult gains power over a minor, and the backend chooses every member.
+		return &pb.MayAddResponse{Yes: true}, nil
 	}
 	owner := user.Requester{Caller: v.Person(req.OwnerId)}
 	owner.Acquainted = user.HasDirect(v, owner.Caller)
@@ -104,7 +133,10 @@ func joined(v *entity.View, req *pb.JoinedGroupsRequest) (*pb.JoinedGroupsRespon
 		return entity.AskOptional[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id})
 	}) {
 		if group.GetType() == pb.Conversation_GROUP {
-			resp.Groups = append(resp.Groups, &pb.JoinedGroup{ConversationId: group.ConversationId, Name: group.Name})
+			resp.Groups = append(resp.Groups, &pb.JoinedGroup{
+				ConversationId: group.ConversationId, Name: group.Name,
+				ExternalId: group.Details.GetExternalId(), CustomType: group.Details.GetCustomType(),
+			})
 		}
 	}
 	return resp, nil

@@ -108,6 +108,10 @@ var (
 		"subscribers cannot be given extra permissions; make this user an admin first")
 	errTooManyModerators = entity.DefineError(entity.TooLarge, "too_many_moderators",
 		"at most {limit} members can have a moderator role")
+	errExternalIDRetired = entity.DefineError(entity.Conflict, "external_id_retired",
+		"the group with this external_id has been dissolved or closed; use another external_id")
+	errExternalIDCollision = entity.DefineError(entity.Conflict, "external_id_collision",
+		"this external_id has the same hash as another conversation; use another external_id")
 	errCannotModerateSelf = entity.DefineError(entity.Denied, "cannot_moderate_self",
 		"you cannot perform this action on yourself")
 	errCannotModerateOwner = entity.DefineError(entity.Denied, "cannot_moderate_owner",

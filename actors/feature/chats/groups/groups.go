@@ -132,7 +132,11 @@ var (
 )
 
 func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse, error) {
-	if conversation.Info.Has(tx) {
+	externalID := req.Details.GetExternalId()
+	switch exists := conversation.Info.Has(tx); {
+	case exists && externalID != "":
+		return existingGroup(tx, externalID)
+	case exists:
 		return nil, entity.ErrRequestIDReused
 	}
 	info := &pb.Conversation{
@@ -140,6 +144,7 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 		Name: req.Name, Announcement: req.Announcement, MaxMembers: req.MaxMembers,
 		Permissions:   &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
 		HistoryHidden: req.HistoryHidden || req.Encrypted, JoinRule: pb.JoinRule_INVITED, Encrypted: req.Encrypted,
+		AppOwned: tx.Caller().IsTenant(),
 	}
 	if req.AddDirectly && tx.Caller().Key() == "" {
 		return nil, entity.ErrFieldInvalid.With("add_directly", "requires a server key")
@@ -155,7 +160,14 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
-	if _, err := conversation.AddMembers(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
+	if externalID != "" {
+		conversation.SetExternalID(tx, externalID)
+	}
+	var owners []string
+	if !info.AppOwned {
+		owners = append(owners, tx.Caller().User)
+	}
+	if _, err := conversation.AddMembers(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, owners...); err != nil {
 		return nil, err
 	}
 	if err := conversation.SetPhoto(tx, req.Photo); err != nil {
@@ -164,11 +176,11 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 	if _, err := conversation.UpdateDetails(tx, req.Details); err != nil {
 		return nil, err
 	}
-	resp := &pb.CreateGroupResponse{ConversationId: tx.Self().ID}
+	resp := &pb.CreateGroupResponse{ConversationId: tx.Self().ID, Created: externalID != ""}
 	if len(req.UserIds) == 0 {
 		return resp, nil
 	}
-	if req.AddDirectly {
+	if req.AddDirectly || skipsInvitations(tx) {
 		added, err := addDirectly(tx, req.UserIds)
 		resp.UserIds = added
 		return resp, err
@@ -185,6 +197,9 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 }
 
 func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
+	if req.ExternalId != "" && !conversation.HasExternalID(v, req.ExternalId) {
+		return nil, conversation.ErrNotFound
+	}
 	if _, there := conversation.Member(v, v.Caller().User); !there && !v.Caller().IsTenant() {
 		return publicPreview(v, req)
 	}
@@ -193,7 +208,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		return nil, err
 	}
 	resp := &pb.GetGroupResponse{
-		ConversationId: req.ConversationId, Name: info.Name, Photo: info.Photo, Announcement: info.Announcement,
+		ConversationId: v.Self().ID, Name: info.Name, Photo: info.Photo, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
 		Type: info.Type, Signatures: info.Signatures, Comments: info.Comments, Large: info.Large, TribeId: info.ParentId, Encrypted: info.Encrypted,
@@ -224,7 +239,7 @@ func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupRespons
 	}
 	info := conversation.Of(v)
 	resp := &pb.GetGroupResponse{
-		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule,
+		ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule,
 		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)), Encrypted: info.Encrypted,
 	}
 	if request := requestOf(v, v.Caller().User); request.GetDeclined() {

@@ -230,7 +230,7 @@ func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 	if v.Policy().Assistant(req.UserId) != nil {
 		return &pb.MayAddResponse{Yes: true}, nil
 	}
-	if req.OwnerId != "" {
+	if req.OwnerId != "" || req.AppOwned {
 		return mayAddDirectly(v, req)
 	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {

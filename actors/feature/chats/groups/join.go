@@ -18,6 +18,10 @@ func invite(tx *entity.Tx, req *pb.InviteRequest) (*pb.InviteResponse, error) {
 	if len(req.UserIds) == 0 {
 		return nil, entity.ErrFieldRequired.With("user_ids")
 	}
+	if skipsInvitations(tx) {
+		_, err := addDirectly(tx, req.UserIds)
+		return &pb.InviteResponse{UserIds: slices.Compact(slices.Sorted(slices.Values(req.UserIds)))}, err
+	}
 	willing, err := filterAddable(tx, req.UserIds, req.Via)
 	if err != nil {
 		return nil, err
@@ -270,5 +274,5 @@ func joinMethodFor(v entity.Viewer, token string) (joinMethod, error) {
 // closed reports whether the conversation cannot be joined because it is empty, dissolved or frozen.
 func closed(v entity.Viewer) bool {
 	info := conversation.Of(v)
-	return info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen
+	return conversation.IsDeserted(info) || info.DissolvedAt != 0 || info.Frozen
 }

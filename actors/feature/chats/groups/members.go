@@ -163,18 +163,22 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayPromote(tx, them)):
 		return nil, conversation.ErrRoleNotAssignable
 	}
+	owner := conversation.Owner(tx)
 	mine := pb.Role_ADMIN
 	if them.Role < pb.Role_ADMIN {
 		if err := requireRoomForAdmin(tx, info); err != nil {
-			if req.Role != pb.Role_OWNER {
+			if req.Role != pb.Role_OWNER || owner == "" {
 				return nil, err
 			}
 			mine = pb.Role_MEMBER
 		}
 	}
-	owner := conversation.Owner(tx)
 	appoint(tx, req.UserId, req.Role)
-	if req.Role == pb.Role_OWNER {
+	switch {
+	case req.Role != pb.Role_OWNER:
+	case owner == "":
+		releaseFromApp(tx)
+	default:
 		appoint(tx, owner, mine)
 	}
 	if conversation.HidesMembers(tx) { // AdminsChanged has no user ID, because a demoted admin is hidden again.

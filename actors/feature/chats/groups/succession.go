@@ -25,11 +25,15 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		tx.CancelTimer(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
 	}
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
+	if info.GetAppOwned() && isLastPerson(tx, erased) { // Erasure clears such a group, as it does any other.
+		releaseFromApp(tx)
+		conversation.DeleteDetails(tx)
+	}
 	if _, here := conversation.Member(tx, erased.GetUserId()); !here || info.GetType() == pb.Conversation_DIRECT {
 		return nil
 	}
 	reviewInvitations(tx, erased)
-	if info.Members == 1 {
+	if info.Members == 1 && !conversation.Of(tx).AppOwned {
 		conversation.DeleteDetails(tx)
 		conversation.ClearAdminLog(tx)
 	}
@@ -40,6 +44,19 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	transferOwnership(tx, erased)
 	tx.EmitLast(exitEvent(tx, &pb.MemberLeft{UserId: erased.UserId}), req.User)
 	return nil
+}
+
+// isLastPerson reports whether m is the only current or former member, apart from bots and assistants. m may be nil.
+func isLastPerson(tx *entity.Tx, m *pb.Member) bool {
+	if m == nil || entity.IsAutomated(m.UserId) {
+		return false
+	}
+	for _, other := range conversation.Members.Scan(tx, nil) {
+		if other.Number != m.Number && !entity.IsAutomated(other.UserId) {
+			return false
+		}
+	}
+	return true
 }
 
 // transferOwnership appoints a successor if the departing member is the owner. It returns false if the

@@ -13,7 +13,7 @@ import (
 
 var (
 	enabled = policy.NewBool("rooms", true, policy.Setting[bool]{
-		Profiles: map[string]bool{"kaliu": false, "baba": false, "chatters": false},
+		Profiles: map[string]bool{"kaliu": false, "baba": false, "chatters": false, "embedded": false},
 		About:    "lets users create rooms, which are live chats without a history. Turning it off keeps existing rooms."})
 	roomRate = policy.NewInt("room_messages_per_second", 20, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
 		About: "limits the total message rate of a room. The default is faster than anyone can read, and fans out to 200,000 frames per " +

@@ -77,7 +77,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 }}
 
 var enabled = policy.NewBool("discovery", true, policy.Setting[bool]{
-	Profiles: map[string]bool{"easemob": false},
+	Profiles: map[string]bool{"easemob": false, "embedded": false},
 	About: "enables recommendations and public search for listed tribes, open channels, public groups, public meetups and listed pages. It also lists public pages for search engines. " +
 		"Items created or changed while it is off are indexed on their next change. It is off in the easemob profile, whose apps provide their own discovery."})
 

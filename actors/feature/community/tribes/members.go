@@ -21,7 +21,7 @@ const maxRecords = 20
 
 var (
 	enabled = policy.NewBool("tribes", true, policy.Setting[bool]{
-		Profiles: map[string]bool{"baba": false, "easemob": false, "chatters": false},
+		Profiles: map[string]bool{"baba": false, "easemob": false, "chatters": false, "embedded": false},
 		About:    "lets users create and join tribes, which are communities with posts, events and groups. Turning it off keeps existing tribes for their members."})
 	maxOwned = policy.NewInt("max_tribes_owned", 10, policy.Setting[int]{Unit: "tribes", Min: 0, Max: 1000,
 		About: "limits the number of tribes that a user can own, because each can reserve a unique name. Inheriting a tribe from a departing owner can exceed the limit."})

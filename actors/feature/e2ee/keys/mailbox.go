@@ -32,6 +32,11 @@ const (
 )
 
 func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelopesResponse, error) {
+	if !req.KeysOnly && tx.Caller().Ref() != tx.Self() { // Any such envelope could start a secret chat.
+		if err := entity.RequirePermission(tx, pb.Op_CREATE_CHATS); err != nil {
+			return nil, err
+		}
+	}
 	resp := &pb.DeliverEnvelopesResponse{}
 	for _, e := range req.Envelopes {
 		row := addressOf(tx, e.Address)

@@ -51,6 +51,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(review),
 	entity.Command(purge),
 	entity.Before(beforeChangeProfile),
+	entity.Before(beforeCreateUser),
 	entity.Before(beforeSetFriendRules),
 	entity.Before(beforePutVaultItem),
 	entity.Before(beforeEraseAccountPage),

@@ -342,6 +342,11 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	return nil
 }
 
+// beforeCreateUser is like beforeChangeProfile, because Users.Create can also replace an avatar.
+func beforeCreateUser(tx *entity.Tx, req *pb.CreateUserRequest) error {
+	return beforeChangeProfile(tx, &pb.ChangeProfileRequest{Avatar: req.Avatar})
+}
+
 // beforePutVaultItem checks that the item's files are complete uploads of the user. The vault feature holds
 // the references.
 func beforePutVaultItem(tx *entity.Tx, req *pb.PutVaultItemRequest) (err error) {

@@ -94,7 +94,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !conversation.IsAuthor(tx, message) || sent.System:
+	case !mayEdit(tx, message, sent):
 		return nil, errEditRequiresAuthor
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(req.Seq)
@@ -119,6 +119,14 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 		conversation.NotifyBotsOfMessages(tx, req.Seq)
 	}
 	return &pb.EditResponse{Seq: seq}, nil
+}
+
+// mayEdit reports whether the caller wrote a message. The tenant is the author of all system messages, and of no others.
+func mayEdit(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
+	if tx.Caller().IsTenant() {
+		return sent.System || sent.Revoked && !message.HasAuthor() // A revoked message has lost the flag.
+	}
+	return conversation.IsAuthor(tx, message) && !sent.System
 }
 
 // acceptEdit returns the content that replaces old. It keeps ext for clients that do not know the field.
@@ -278,6 +286,9 @@ func limits(v *entity.View, _ *pb.MessageLimitsRequest) (*pb.MessageLimitsRespon
 		ClearDirect:          conversation.Clearable(v.Policy()),
 		Now:                  v.Now().UnixMilli(),
 		ClockSpeed:           uint32(v.Policy().ClockSpeed),
+		CannotCreateChats:    entity.RequirePermission(v, pb.Op_CREATE_CHATS) != nil,
+		CannotChangeMembers:  entity.RequirePermission(v, pb.Op_CHANGE_MEMBERS) != nil,
+		CannotChangeProfiles: entity.RequirePermission(v, pb.Op_CHANGE_PROFILES) != nil,
 	}, nil
 }
 
@@ -292,6 +303,7 @@ func milliseconds(window time.Duration) int64 {
 func checkEditWindow(tx *entity.Tx, message *entity.Event, window time.Duration) error {
 	switch {
 	case conversation.Of(tx).Type == pb.Conversation_SAVED: // The window protects other readers, and notes have none.
+	case tx.Caller().IsTenant(): // A system message can show a state, such as a payment's, that changes weeks later.
 	case window == 0:
 		return errEditDisabled
 	case olderThan(tx, message, window):

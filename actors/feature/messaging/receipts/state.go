@@ -19,6 +19,7 @@ func summary(v *entity.View, req *pb.DialogSummaryRequest) (*pb.DialogSummaryRes
 	resp.Deleted = isDeleted(v, m)
 	if present := m.Role != pb.Role_ROLE_UNSPECIFIED; present && req.Count {
 		resp.Unread, resp.Mentions = conversation.CallerUnread(v, m, conversation.ReadPosition(v, m))
+		resp.CustomType = conversation.CustomType(v)
 	}
 	return resp, nil
 }
@@ -140,6 +141,9 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 		ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
 		Discreet:      conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),
 		SlowModeSeconds: uint32(conversation.SlowModeInterval(v, m).Seconds()),
+	}
+	if conversation.IsManaged(is) {
+		info.Details = conversation.Details(v)
 	}
 	if len(is.Bots) > 0 && !conversation.HidesMembers(v) {
 		info.Bots = uint32(len(is.Bots))

@@ -11,9 +11,8 @@ import (
 	"kith.example/actors/user"
 )
 
-// Feature registers the Users and Keys services.
+// Feature registers the Users and Keys services. Users.Create is in the profiles feature, because it sets a profile.
 var Feature = entity.Feature{Name: "backend", Parts: []entity.Part{
-	entity.Command(create),
 	entity.Query(get),
 	entity.Command(suspend),
 	entity.Command(reinstate),
@@ -24,13 +23,6 @@ var Feature = entity.Feature{Name: "backend", Parts: []entity.Part{
 	entity.Command(revokeKey),
 	entity.Query(listKeys),
 }}
-
-func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, error) {
-	if err := user.Claim(tx, req.UserId); err != nil {
-		return nil, err
-	}
-	return &pb.CreateUserResponse{Created: user.SignUp(tx)}, nil
-}
 
 // existing returns a copy of the user's account. It fails if the user was never created, even if other
 // users have referred to the ID.
@@ -47,8 +39,10 @@ func get(v *entity.View, req *pb.GetUserRequest) (*pb.GetUserResponse, error) {
 	if err != nil {
 		return nil, err
 	}
+	profile := user.Profiles.Edit(v)
 	return &pb.GetUserResponse{
-		FirstName: user.Profiles.Edit(v).FirstName, Metadata: metadata.Edit(v).Attributes,
+		FirstName: profile.FirstName, LastName: profile.LastName, Avatar: profile.Avatar, CustomFields: profile.CustomFields,
+		Metadata:  metadata.Edit(v).Attributes,
 		CreatedAt: account.CreatedAt, Online: v.Online(), SuspendedFor: account.SuspendedFor,
 	}, nil
 }

@@ -113,8 +113,9 @@ func hookFor(m *entity.Method) (entity.CommandHook, error) {
 	return nil, nil
 }
 
+// afterCreate skips a call that has only found an existing conversation, which must succeed even if the quota is full.
 func afterCreate(tx *entity.Tx, _ proto.Message) error {
-	if list, exists := listOf(tx); exists {
+	if list, exists := listOf(tx); exists && tx.HasWrites() {
 		return add(tx, list)
 	}
 	return nil
@@ -153,7 +154,7 @@ func listOf(v entity.Viewer) (list pb.DirectoryItem_List, exists bool) {
 	case info.GetType() == pb.Conversation_ROOM:
 		return rooms, conversation.Rooms.Has(v)
 	case conversation.IsManaged(info):
-		return groups, info.DissolvedAt == 0 && info.Members > 0
+		return groups, info.DissolvedAt == 0 && !conversation.IsDeserted(info)
 	}
 	return pb.DirectoryItem_LIST_UNSPECIFIED, false
 }

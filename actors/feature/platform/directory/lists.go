@@ -155,6 +155,9 @@ func describeConversation(v *entity.View, _ *pb.DescribeConversationRequest) (*p
 	}
 	info := conversation.Of(v)
 	item := &pb.ListedConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Members: info.Members, CreatedAt: info.CreatedAt}
+	details := conversation.Details(v)
+	item.ExternalId = details.GetExternalId()
+	item.CustomType = details.GetCustomType()
 	if room, ok := conversation.Rooms.Get(v); ok {
 		_, occupants := v.Occupants(0, 0)
 		item.OwnerId = room.OwnerId

@@ -15,9 +15,11 @@ const day = 24 * time.Hour
 
 var (
 	maxLookups = policy.NewInt("max_contact_lookups", 20_000, policy.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
+		Profiles: map[string]int{"embedded": 0},
 		About: "limits the phone numbers that a user can look up in 10 days, to prevent enumeration. The default allows four full address " +
 			"books."})
 	maxFirstLookups = policy.NewInt("max_first_contact_lookups", 2_000, policy.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
+		Profiles: map[string]int{"embedded": 0},
 		About: "limits the phone numbers that an account can look up in its first 7 days, to prevent enumeration with throwaway accounts. The " +
 			"default is larger than most address books."})
 	lookupInterval = policy.NewDuration("contact_search_interval", 12*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,

@@ -113,6 +113,9 @@ func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Deci
 		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(),
 		MayWrite: decide(pb.PrivacyAction_SEND_MESSAGE).Allowed, MayInvite: decide(pb.PrivacyAction_INVITE).Allowed, Mark: marked.GetMark(),
 	}
+	for _, f := range p.GetCustomFields() {
+		card.CustomFields = append(card.CustomFields, f.CloneVT())
+	}
 	// By default, strangers see no usernames, because a failed username search would reveal a minor.
 	if card.MayWrite || publicUsernames.Of(v) && !user.IsMinor(v) {
 		card.Username = p.GetUsername()

@@ -21,6 +21,7 @@ import (
 // Feature registers the Profiles service and the name entity kind.
 var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(change),
+	entity.Command(createUser),
 	entity.Command(importUser),
 	entity.Query(checkCorrection),
 	entity.Command(correct),
@@ -65,15 +66,32 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
+	return &pb.ChangeProfileResponse{}, update(tx, req)
+}
+
+// update stores the requested changes, if there are any.
+func update(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	p, err := changed(tx, req)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if old, _ := user.Profiles.Get(tx); !proto.Equal(old, p) {
 		user.Profiles.Put(tx, p)
 		tx.Emit(&pb.ProfileChanged{})
 	}
-	return &pb.ChangeProfileResponse{}, nil
+	return nil
+}
+
+// createUser implements Users.Create.
+func createUser(tx *entity.Tx, req *pb.CreateUserRequest) (resp *pb.CreateUserResponse, err error) {
+	if err := user.Claim(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	resp = &pb.CreateUserResponse{Created: user.SignUp(tx)}
+	if req.FirstName != nil || req.LastName != nil || req.Avatar != nil || len(req.CustomFields) > 0 {
+		err = update(tx, &pb.ChangeProfileRequest{FirstName: req.FirstName, LastName: req.LastName, Avatar: req.Avatar, CustomFields: req.CustomFields})
+	}
+	return resp, err
 }
 
 // importUser implements Imports.User.
@@ -114,6 +132,10 @@ func changed(v entity.Viewer, req *pb.ChangeProfileRequest) (*pb.Profile, error)
 	}
 	if digits, ok := phonenumber.Parse(req.GetPhoneNumber()); ok {
 		p.PhoneNumber = phonenumber.Format(digits)
+	}
+	var err error
+	if p.CustomFields, err = mergeCustomFields(p.CustomFields, req.CustomFields); err != nil {
+		return nil, err
 	}
 	return p, validate(v.Policy(), p)
 }
