@@ -56,6 +56,8 @@
 //     client's Caller. See budget_exempt in options.proto for the exceptions.
 //   - If other users see a command's effect, set limited: PRIVATE_ONLY or DENY, so that users who
 //     are limited for spam cannot reach strangers with it.
+//   - If a command starts a chat, changes members or changes a displayed name, set needs, so that a tenant
+//     can leave it to server keys. List any other public command in allfeatures_permissions_test.go.
 //   - If a command takes away access or deletes something, or reverses such a command, set revokes:
 //     true. A restore to an earlier time then repeats it, with Caller.Repeated.
 //   - If a command changes a setting of the account, set setting: true, so that the user's security

@@ -43,6 +43,12 @@ var userFixtures = []fixture{
 		find("Rooms.Own", "", "Lobby"),
 		custom("export", export).linear().after(step(me, "Accounts.Export", "")),
 	}},
+	{name: "bookings", usual: 500, build: buildBookings, ops: []operation{
+		page("Dialogs.List", `custom_type: "booking" totals_by_type: true`, "dialogs").named("of a type").after(sendSystemMessage),
+		call("Dialogs.List", `custom_type: "support" totals_by_type: true`, "support:0").named("of a rare type").after(sendSystemMessage),
+		call("Groups.Get", `external_id: "support:0"`, "Support").named("by external ID").by(tenant),
+		call("Groups.Create", `name: "Lesson" user_ids: "$me" details {external_id: "new:$unique"}`, `"created":true`).by(tenant),
+	}},
 	{name: "groups", usual: 100, build: buildGroups, ops: []operation{
 		page("Dialogs.List", "", "dialogs").after(sendMessage),
 		page("Groups.List", "", "groups").by(tenant),
@@ -168,6 +174,15 @@ func buildGroups(s *site) {
 	s.setChat(s.call(newUser, "Groups.Create", `name: "Zebra" user_ids: "$me"`))
 	s.each(s.size-1, func(i int) { s.call(newUser, "Groups.Create", `name: %q user_ids: "$me"`, word(i)) })
 }
+
+// buildBookings gives the user one support chat, which is $chat, and a chat without an owner for each booking.
+func buildBookings(s *site) {
+	const request = `name: %q user_ids: "$me" details {external_id: "%s:%d" custom_type: %[2]q metadata: "{}"}`
+	s.setChat(s.call(tenant, "Groups.Create", request, "Support", "support", 0))
+	s.each(s.size, func(i int) { s.call(tenant, "Groups.Create", request, word(i), "booking", i) })
+}
+
+func sendSystemMessage(s *site) { s.call(tenant, "Messages.Send", "$chat "+hello) }
 
 // buildContacts gives the user contacts who are also friends and privacy exceptions, and as many phone numbers.
 func buildContacts(s *site) {

@@ -300,6 +300,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 		}
 		switch {
 		case fd.Name() == "epoch": // The oracle does not model a client's epoch.
+		case fd.Name() == "external_id" && !(d.w.check.oracleOff && d.oneIn(4)): // Only server keys can set it.
 		case fd.Name() == "attachments" && !d.oneIn(8): // Random refs would make most reports and requests fail.
 		case fd.IsList():
 			list := m.NewField(fd).List()

@@ -85,6 +85,7 @@ var featureHints = map[string]Hints{
 			"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
 			"max_uses": {"0", "1"}, "slow_mode_seconds": {"0", "0", "1"}, "withheld": {"SEND_IMAGES", "REACT"}, "photo": {""},
 			"encrypted": {"false"}, "add_directly": {"false"}, "max_members": {"0", "0", "50"}, "no_ban": {"false", "false", "true"},
+			"external_id": {"booking:1", "booking:2"}, "custom_type": {"", "", "booking"},
 		},
 	},
 	"guardians": {
@@ -116,7 +117,7 @@ var featureHints = map[string]Hints{
 		Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // "as" and user_id are mutually exclusive.
 	},
 	"profiles": {
-		Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
+		Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}, "key": {"role", "rating"}},
 	},
 	"reactions": {
 		Values: map[string][]string{"emoji": {"👍", conversation.Like, "🎉"}},
