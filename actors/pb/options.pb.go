@@ -709,8 +709,8 @@ type Op struct {
 	BudgetExempt bool       `protobuf:"varint,27,opt,name=budget_exempt,json=budgetExempt,proto3" json:"budget_exempt,omitempty"`
 	Limited      Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
 	// The permissions that a user needs for the command. The default is CREATE_CHATS for a command that has
-	// `limited: DENY`, or that addresses a CONVERSATION with `creates`, `pair` or `page`. The kernel checks them before
-	// any hook, also in tells. For a `gateway` method, set it on the internal command that the gateway calls.
+	// `limited: DENY`, or is public and addresses a CONVERSATION with `creates`, `pair` or `page`. The kernel checks
+	// them before any hook, also in tells. For a `gateway` method, set it on the internal command that the gateway calls.
 	Needs []Op_Permission `protobuf:"varint,40,rep,packed,name=needs,proto3,enum=kith.v1.Op_Permission" json:"needs,omitempty"`
 	// The path of a string field, such as "details.external_id". If a request sets that field, it alone identifies the
 	// target CONVERSATION, and the caller must be a server key. The handler must check for a collision.
