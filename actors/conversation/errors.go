@@ -70,10 +70,6 @@ var (
 		"this content was rejected by moderation")
 	ErrMessageRejectedWithReason = entity.DefineError(entity.Denied, "message_rejected_with_reason",
 		"{detail}")
-	// errCallbackFailed is permanent, because clients retry Overloaded silently, which would hide a broken endpoint
-	// from its developer.
-	errCallbackFailed = entity.DefineError(entity.Denied, "callback_failed",
-		"the app's server could not check this message; try again later")
 	errCaptionTooLong = entity.DefineError(entity.TooLarge, "caption_too_long",
 		"the caption is too long; use at most {limit} characters")
 	errUnsafeURL = entity.DefineError(entity.Invalid, "unsafe_url",

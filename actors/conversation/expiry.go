@@ -192,10 +192,14 @@ func replaceMessage(tx *entity.Tx, message *entity.Event, content *pb.Content, m
 		return 0
 	}
 	AuditMessage(tx, message, sent, content)
+	push := sent.Push
+	if PlainText(content) != PlainText(sent.Content) { // It may repeat what the edit removes.
+		push = nil
+	}
 	sent = &pb.MessageSent{
 		Content: content, EditedAt: editedAt, Edited: tx.Head().Seq + 1, // the seq of the event emitted below
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
-		Silent: sent.Silent, Markup: markup, ViaBot: sent.ViaBot, Imported: sent.Imported,
+		Silent: sent.Silent, Markup: markup, ViaBot: sent.ViaBot, Imported: sent.Imported, Push: push,
 	}
 	tx.Rewrite(message.Seq, sent)
 	edited := &pb.MessageEdited{Seq: message.Seq}

@@ -46,7 +46,7 @@ func RequireImporter(tx *entity.Tx) error {
 // AllowsUserImports reports whether users can import. An import calls no webhook, so it must not let users bypass
 // the tenant's check of their messages.
 func AllowsUserImports(p *policy.Policy) bool {
-	return UserImports.Of(p) && !CheckEnabled.Of(p) && !PreSendEnabled.Of(p)
+	return UserImports.Of(p) && !CheckEnabled.Of(p)
 }
 
 // ValidateSourceID checks the ID that an imported item has in its source. field names it in the error.

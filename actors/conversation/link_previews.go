@@ -45,11 +45,16 @@ func validatePreview(t *pb.Text) error {
 	if err := ValidatePreviewURL("preview.url", p.Url); err != nil {
 		return err
 	}
-	_, withoutScheme, _ := strings.Cut(p.Url, "://")
-	if !strings.Contains(t.Text, withoutScheme) &&
-		!slices.ContainsFunc(t.Entities, func(e *pb.TextEntity) bool { return isLinkEntity(e) && e.Value == p.Url }) {
+	if !hasPreviewedLink(t) {
 		return entity.ErrFieldInvalid.With("preview.url", "must be one of the links in the text")
 	}
 	return firstError(ValidateTextField("preview.title", p.Title, MaxPreviewTitleChars),
 		ValidateTextField("preview.description", p.Description, MaxPreviewDescriptionChars))
+}
+
+// hasPreviewedLink reports whether the URL of t's preview is one of its links.
+func hasPreviewedLink(t *pb.Text) bool {
+	_, withoutScheme, _ := strings.Cut(t.Preview.Url, "://")
+	return strings.Contains(t.Text, withoutScheme) ||
+		slices.ContainsFunc(t.Entities, func(e *pb.TextEntity) bool { return isLinkEntity(e) && e.Value == t.Preview.Url })
 }

@@ -20,14 +20,15 @@ func SignViaBot(v entity.Viewer, botID string, content *pb.Content, markup *pb.R
 }
 
 // AcceptViaBot verifies a proof from SignViaBot, and returns the message's keyboard.
-func AcceptViaBot(v entity.Viewer, content *pb.Content, via *pb.ViaBot) (*pb.ReplyMarkup, error) {
-	if err := RequireInlineSupport(v); err != nil {
+// The proof of a message that the tenant's backend has rewritten was verified for the original.
+func AcceptViaBot(tx *entity.Tx, content *pb.Content, via *pb.ViaBot) (*pb.ReplyMarkup, error) {
+	if err := RequireInlineSupport(tx); err != nil {
 		return nil, err
 	}
-	if v.Now().UnixMilli() > via.ExpiresAt || !hmac.Equal(via.Signature, viaSignature(v, content, via)) {
+	if tx.Now().UnixMilli() > via.ExpiresAt || !tx.IsRerun() && !hmac.Equal(via.Signature, viaSignature(tx, content, via)) {
 		return nil, ErrInlineResultExpired
 	}
-	return AcceptMarkup(v, via.Markup, via.BotId)
+	return AcceptMarkup(tx, via.Markup, via.BotId)
 }
 
 func viaSignature(v entity.Viewer, content *pb.Content, via *pb.ViaBot) []byte {

@@ -152,15 +152,14 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	if err := env.Allowance.CommandErr; err != nil {
 		return Outcome{Err: err}
 	}
-	tx := m.begin(r, c, env)
-	tx.allowance = env.Allowance
-	tx.backlogged = env.Backlogged
-	tx.recordClockCorrection()
-	correctsClock := tx.HasWrites()
-	if first != nil {
-		first(tx)
-	}
+	tx, correctsClock := m.beginCommand(r, c, env, first)
 	reply, err := r.run(tx, c)
+	accepted := c.Req
+	if again := tx.rerun; again != nil && err == nil {
+		accepted = again.req
+		tx, correctsClock = m.beginCommand(r, c, env, first)
+		reply, err = r.runAgain(tx, c, again)
+	}
 	if err != nil {
 		return Outcome{Err: err}
 	}
@@ -180,7 +179,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		panic("entity: a command that spends a quota must not write")
 	}
 	if c.Method.Revokes && (tx.HasWrites() || len(tx.tells) > 0) {
-		tx.RepeatAfterRestore(c.Caller, c.Req)
+		tx.RepeatAfterRestore(c.Caller, accepted)
 	}
 	if tx.emptied {
 		return m.emptiedOutcome(tx, reply)
@@ -208,6 +207,19 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	}
 	tx.end()
 	return out
+}
+
+// beginCommand begins the transaction of a command. correctsClock reports whether it records a clock correction.
+func (m *Memory) beginCommand(r *Registry, c *Call, env Env, first func(*Tx)) (tx *Tx, correctsClock bool) {
+	tx = m.begin(r, c, env)
+	tx.allowance = env.Allowance
+	tx.backlogged = env.Backlogged
+	tx.recordClockCorrection()
+	correctsClock = tx.HasWrites()
+	if first != nil {
+		first(tx)
+	}
+	return tx, correctsClock
 }
 
 // emptiedOutcome returns the outcome of a Step that called EraseAll. Its reply is not stored for retries.

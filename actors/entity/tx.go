@@ -49,6 +49,8 @@ type Tx struct {
 	isImport  bool    // see MarkImport
 	emptied   bool    // this Step has deleted all rows of the entity
 	answers   Answers // Env.Answers
+	rerun     *rerun  // see RerunWith
+	isRerun   bool
 
 	allowance      Allowance // Env.Allowance
 	backlogged     bool      // Env.Backlogged

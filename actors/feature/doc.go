@@ -78,9 +78,9 @@
 //	string reason = 7 [(user_text) = MODERATION];    it is a report or a moderator's reason
 //	string emoji = 8 [(user_text) = EMOJI];          it is checked if it contains a letter or digit
 //
-// The check needs no code. It runs after your handler succeeds, and a rejection discards the
-// handler's changes. A gateway method is not a command: mark its text as SHARED in the internal
-// command that stores it (see Profiles.SignUp).
+// The check needs no code. It runs after your handler succeeds. A rejection discards the handler's
+// changes, and a rewrite runs it again with the new text in its request. A gateway method is not a
+// command: mark its text as SHARED in the internal command that stores it (see Profiles.SignUp).
 //
 // Events and tables:
 //

@@ -1670,11 +1670,11 @@ const file_actors_feature_automation_inline_inline_proto_rawDesc = "" +
 	"\x11SentInlineMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12*\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\"\xb5\x01\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\"\xbb\x01\n" +
 	"\x18EditInlineMessageRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12*\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x122\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x120\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x122\n" +
 	"\x06markup\x18\x04 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\"\x99\x01\n" +
 	"\x12InlineQueryStarted\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x10\n" +

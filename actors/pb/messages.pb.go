@@ -80,7 +80,7 @@ func (x Readers_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Readers_Kind.Descriptor instead.
 func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{4, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{6, 0}
 }
 
 type CallRecord_Outcome int32
@@ -141,7 +141,7 @@ func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallRecord_Outcome.Descriptor instead.
 func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -236,7 +236,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{73, 0}
 }
 
 type ExportMessagesRequest struct {
@@ -409,6 +409,8 @@ type SendRequest struct {
 	// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
 	// conversation marks all.
 	LastSeenSeq uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	// The message's push notification. It requires a server key (`push_content_requires_key`), and an unencrypted chat.
+	Push *PushContent `protobuf:"bytes,10,opt,name=push,proto3" json:"push,omitempty"`
 	// Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
 	// backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
 	// lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
@@ -524,9 +526,132 @@ func (x *SendRequest) GetLastSeenSeq() uint64 {
 	return 0
 }
 
+func (x *SendRequest) GetPush() *PushContent {
+	if x != nil {
+		return x.Push
+	}
+	return nil
+}
+
 func (x *SendRequest) GetEpoch() string {
 	if x != nil {
 		return x.Epoch
+	}
+	return ""
+}
+
+// PushContent customizes a message's push notification. Recipients who have restricted previews, or have not accepted
+// the message request, get none of it. It is a part of the message, so everyone who can read the message can read it.
+type PushContent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Title string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"` // Replaces the name of the sender or group. Up to 100 characters, of which 40 are pushed.
+	Body  string                 `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`   // Replaces the message's text. Up to 500 characters, of which 200 are pushed.
+	// Values for your app's code, such as a screen to open. Keys are unique, and the list takes up to 1,024 bytes as JSON.
+	Data          []*PushData `protobuf:"bytes,3,rep,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushContent) Reset() {
+	*x = PushContent{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushContent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushContent) ProtoMessage() {}
+
+func (x *PushContent) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushContent.ProtoReflect.Descriptor instead.
+func (*PushContent) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PushContent) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *PushContent) GetBody() string {
+	if x != nil {
+		return x.Body
+	}
+	return ""
+}
+
+func (x *PushContent) GetData() []*PushData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// PushData is one entry of a push notification's data.
+type PushData struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushData) Reset() {
+	*x = PushData{}
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushData) ProtoMessage() {}
+
+func (x *PushData) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushData.ProtoReflect.Descriptor instead.
+func (*PushData) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PushData) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PushData) GetValue() string {
+	if x != nil {
+		return x.Value
 	}
 	return ""
 }
@@ -545,7 +670,7 @@ type ViaBot struct {
 
 func (x *ViaBot) Reset() {
 	*x = ViaBot{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +682,7 @@ func (x *ViaBot) String() string {
 func (*ViaBot) ProtoMessage() {}
 
 func (x *ViaBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +695,7 @@ func (x *ViaBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViaBot.ProtoReflect.Descriptor instead.
 func (*ViaBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ViaBot) GetBotId() string {
@@ -614,7 +739,7 @@ type Readers struct {
 
 func (x *Readers) Reset() {
 	*x = Readers{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +751,7 @@ func (x *Readers) String() string {
 func (*Readers) ProtoMessage() {}
 
 func (x *Readers) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +764,7 @@ func (x *Readers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Readers.ProtoReflect.Descriptor instead.
 func (*Readers) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Readers) GetKind() Readers_Kind {
@@ -668,7 +793,7 @@ type FileSource struct {
 
 func (x *FileSource) Reset() {
 	*x = FileSource{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +805,7 @@ func (x *FileSource) String() string {
 func (*FileSource) ProtoMessage() {}
 
 func (x *FileSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +818,7 @@ func (x *FileSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSource.ProtoReflect.Descriptor instead.
 func (*FileSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FileSource) GetConversationId() uint64 {
@@ -715,7 +840,7 @@ type SendResponse struct {
 	// The new message's seq, which identifies it within the conversation.
 	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	At  int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+	// Whether the app's pre-send check changed the content. The MessageSent event has the new content. The reply
 	// does not repeat it, because a stored reply must not outlive a revoked text.
 	Rewritten     bool `protobuf:"varint,105,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -724,7 +849,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +861,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +874,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -786,7 +911,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -798,7 +923,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -811,7 +936,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -855,7 +980,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -867,7 +992,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -880,7 +1005,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -948,7 +1073,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1085,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1098,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -993,7 +1118,7 @@ type ReadForForwardRequest struct {
 
 func (x *ReadForForwardRequest) Reset() {
 	*x = ReadForForwardRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1005,7 +1130,7 @@ func (x *ReadForForwardRequest) String() string {
 func (*ReadForForwardRequest) ProtoMessage() {}
 
 func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1018,7 +1143,7 @@ func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardRequest.ProtoReflect.Descriptor instead.
 func (*ReadForForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadForForwardRequest) GetConversationId() uint64 {
@@ -1044,7 +1169,7 @@ type ReadForForwardResponse struct {
 
 func (x *ReadForForwardResponse) Reset() {
 	*x = ReadForForwardResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1181,7 @@ func (x *ReadForForwardResponse) String() string {
 func (*ReadForForwardResponse) ProtoMessage() {}
 
 func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1194,7 @@ func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardResponse.ProtoReflect.Descriptor instead.
 func (*ReadForForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReadForForwardResponse) GetMessages() []*ForwardedMessage {
@@ -1092,7 +1217,7 @@ type ForwardedMessage struct {
 
 func (x *ForwardedMessage) Reset() {
 	*x = ForwardedMessage{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1229,7 @@ func (x *ForwardedMessage) String() string {
 func (*ForwardedMessage) ProtoMessage() {}
 
 func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1242,7 @@ func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedMessage.ProtoReflect.Descriptor instead.
 func (*ForwardedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForwardedMessage) GetConversationId() uint64 {
@@ -1165,7 +1290,7 @@ type IsProtectedRequest struct {
 
 func (x *IsProtectedRequest) Reset() {
 	*x = IsProtectedRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1302,7 @@ func (x *IsProtectedRequest) String() string {
 func (*IsProtectedRequest) ProtoMessage() {}
 
 func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1315,7 @@ func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedRequest.ProtoReflect.Descriptor instead.
 func (*IsProtectedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *IsProtectedRequest) GetConversationId() uint64 {
@@ -1217,7 +1342,7 @@ type IsProtectedResponse struct {
 
 func (x *IsProtectedResponse) Reset() {
 	*x = IsProtectedResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1354,7 @@ func (x *IsProtectedResponse) String() string {
 func (*IsProtectedResponse) ProtoMessage() {}
 
 func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1367,7 @@ func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedResponse.ProtoReflect.Descriptor instead.
 func (*IsProtectedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *IsProtectedResponse) GetYes() bool {
@@ -1269,7 +1394,7 @@ type SharedHeadRequest struct {
 
 func (x *SharedHeadRequest) Reset() {
 	*x = SharedHeadRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1406,7 @@ func (x *SharedHeadRequest) String() string {
 func (*SharedHeadRequest) ProtoMessage() {}
 
 func (x *SharedHeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1419,7 @@ func (x *SharedHeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedHeadRequest.ProtoReflect.Descriptor instead.
 func (*SharedHeadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SharedHeadRequest) GetConversationId() uint64 {
@@ -1320,7 +1445,7 @@ type SharedHeadResponse struct {
 
 func (x *SharedHeadResponse) Reset() {
 	*x = SharedHeadResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1332,7 +1457,7 @@ func (x *SharedHeadResponse) String() string {
 func (*SharedHeadResponse) ProtoMessage() {}
 
 func (x *SharedHeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1345,7 +1470,7 @@ func (x *SharedHeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedHeadResponse.ProtoReflect.Descriptor instead.
 func (*SharedHeadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SharedHeadResponse) GetSeq() uint64 {
@@ -1364,7 +1489,7 @@ type MayAttributeRequest struct {
 
 func (x *MayAttributeRequest) Reset() {
 	*x = MayAttributeRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1376,7 +1501,7 @@ func (x *MayAttributeRequest) String() string {
 func (*MayAttributeRequest) ProtoMessage() {}
 
 func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1389,7 +1514,7 @@ func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
 func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MayAttributeRequest) GetUserId() string {
@@ -1408,7 +1533,7 @@ type MayAttributeResponse struct {
 
 func (x *MayAttributeResponse) Reset() {
 	*x = MayAttributeResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1545,7 @@ func (x *MayAttributeResponse) String() string {
 func (*MayAttributeResponse) ProtoMessage() {}
 
 func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1558,7 @@ func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
 func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MayAttributeResponse) GetYes() bool {
@@ -1453,7 +1578,7 @@ type RecordCopiesRequest struct {
 
 func (x *RecordCopiesRequest) Reset() {
 	*x = RecordCopiesRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1590,7 @@ func (x *RecordCopiesRequest) String() string {
 func (*RecordCopiesRequest) ProtoMessage() {}
 
 func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1603,7 @@ func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RecordCopiesRequest) GetSeqs() []uint64 {
@@ -1503,7 +1628,7 @@ type RecordCopiesResponse struct {
 
 func (x *RecordCopiesResponse) Reset() {
 	*x = RecordCopiesResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1640,7 @@ func (x *RecordCopiesResponse) String() string {
 func (*RecordCopiesResponse) ProtoMessage() {}
 
 func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1653,7 @@ func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 type RevokeCopiesRequest struct {
@@ -1541,7 +1666,7 @@ type RevokeCopiesRequest struct {
 
 func (x *RevokeCopiesRequest) Reset() {
 	*x = RevokeCopiesRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1678,7 @@ func (x *RevokeCopiesRequest) String() string {
 func (*RevokeCopiesRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1691,7 @@ func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
@@ -1591,7 +1716,7 @@ type RevokeCopiesResponse struct {
 
 func (x *RevokeCopiesResponse) Reset() {
 	*x = RevokeCopiesResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1603,7 +1728,7 @@ func (x *RevokeCopiesResponse) String() string {
 func (*RevokeCopiesResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +1741,7 @@ func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 type RevokeCopiesPageRequest struct {
@@ -1629,7 +1754,7 @@ type RevokeCopiesPageRequest struct {
 
 func (x *RevokeCopiesPageRequest) Reset() {
 	*x = RevokeCopiesPageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1766,7 @@ func (x *RevokeCopiesPageRequest) String() string {
 func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1779,7 @@ func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
@@ -1679,7 +1804,7 @@ type RevokeCopiesPageResponse struct {
 
 func (x *RevokeCopiesPageResponse) Reset() {
 	*x = RevokeCopiesPageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1691,7 +1816,7 @@ func (x *RevokeCopiesPageResponse) String() string {
 func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1829,7 @@ func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 type EraseCopiesPageRequest struct {
@@ -1719,7 +1844,7 @@ type EraseCopiesPageRequest struct {
 
 func (x *EraseCopiesPageRequest) Reset() {
 	*x = EraseCopiesPageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1856,7 @@ func (x *EraseCopiesPageRequest) String() string {
 func (*EraseCopiesPageRequest) ProtoMessage() {}
 
 func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1869,7 @@ func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EraseCopiesPageRequest) GetMember() uint32 {
@@ -1783,7 +1908,7 @@ type EraseCopiesPageResponse struct {
 
 func (x *EraseCopiesPageResponse) Reset() {
 	*x = EraseCopiesPageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1920,7 @@ func (x *EraseCopiesPageResponse) String() string {
 func (*EraseCopiesPageResponse) ProtoMessage() {}
 
 func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1933,7 @@ func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 type EditRequest struct {
@@ -1828,7 +1953,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +1965,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +1978,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1907,7 +2032,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2044,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2057,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1962,7 +2087,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +2099,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +2112,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -2049,7 +2174,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2186,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2199,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -2092,7 +2217,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2104,7 +2229,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2117,7 +2242,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -2137,7 +2262,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2274,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2287,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -2226,7 +2351,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2363,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2376,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -2290,7 +2415,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2427,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2440,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 type ClearHistoryRequest struct {
@@ -2335,7 +2460,7 @@ type ClearHistoryRequest struct {
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2472,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2485,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -2406,7 +2531,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2418,7 +2543,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2431,7 +2556,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 type EraseClearedPageRequest struct {
@@ -2444,7 +2569,7 @@ type EraseClearedPageRequest struct {
 
 func (x *EraseClearedPageRequest) Reset() {
 	*x = EraseClearedPageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2581,7 @@ func (x *EraseClearedPageRequest) String() string {
 func (*EraseClearedPageRequest) ProtoMessage() {}
 
 func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2594,7 @@ func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EraseClearedPageRequest) GetAfter() uint64 {
@@ -2494,7 +2619,7 @@ type EraseClearedPageResponse struct {
 
 func (x *EraseClearedPageResponse) Reset() {
 	*x = EraseClearedPageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2631,7 @@ func (x *EraseClearedPageResponse) String() string {
 func (*EraseClearedPageResponse) ProtoMessage() {}
 
 func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2644,7 @@ func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 type EraseUnreadableRequest struct {
@@ -2532,7 +2657,7 @@ type EraseUnreadableRequest struct {
 
 func (x *EraseUnreadableRequest) Reset() {
 	*x = EraseUnreadableRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2669,7 @@ func (x *EraseUnreadableRequest) String() string {
 func (*EraseUnreadableRequest) ProtoMessage() {}
 
 func (x *EraseUnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2682,7 @@ func (x *EraseUnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUnreadableRequest.ProtoReflect.Descriptor instead.
 func (*EraseUnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *EraseUnreadableRequest) GetAfter() uint64 {
@@ -2582,7 +2707,7 @@ type EraseUnreadableResponse struct {
 
 func (x *EraseUnreadableResponse) Reset() {
 	*x = EraseUnreadableResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2719,7 @@ func (x *EraseUnreadableResponse) String() string {
 func (*EraseUnreadableResponse) ProtoMessage() {}
 
 func (x *EraseUnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2732,7 @@ func (x *EraseUnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUnreadableResponse.ProtoReflect.Descriptor instead.
 func (*EraseUnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 type PurgePageRequest struct {
@@ -2619,7 +2744,7 @@ type PurgePageRequest struct {
 
 func (x *PurgePageRequest) Reset() {
 	*x = PurgePageRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2756,7 @@ func (x *PurgePageRequest) String() string {
 func (*PurgePageRequest) ProtoMessage() {}
 
 func (x *PurgePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2769,7 @@ func (x *PurgePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgePageRequest.ProtoReflect.Descriptor instead.
 func (*PurgePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PurgePageRequest) GetRanges() []*Interval {
@@ -2662,7 +2787,7 @@ type PurgePageResponse struct {
 
 func (x *PurgePageResponse) Reset() {
 	*x = PurgePageResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2799,7 @@ func (x *PurgePageResponse) String() string {
 func (*PurgePageResponse) ProtoMessage() {}
 
 func (x *PurgePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2812,7 @@ func (x *PurgePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgePageResponse.ProtoReflect.Descriptor instead.
 func (*PurgePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -2711,7 +2836,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2848,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2861,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2855,7 +2980,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2867,7 +2992,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2880,7 +3005,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2945,7 +3070,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2957,7 +3082,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2970,7 +3095,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -3274,7 +3399,7 @@ type CallRecord struct {
 
 func (x *CallRecord) Reset() {
 	*x = CallRecord{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3286,7 +3411,7 @@ func (x *CallRecord) String() string {
 func (*CallRecord) ProtoMessage() {}
 
 func (x *CallRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3299,7 +3424,7 @@ func (x *CallRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRecord.ProtoReflect.Descriptor instead.
 func (*CallRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CallRecord) GetCallId() uint64 {
@@ -3354,7 +3479,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3366,7 +3491,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3379,7 +3504,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -3498,7 +3623,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3510,7 +3635,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3523,7 +3648,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -3557,7 +3682,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3694,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3707,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -3657,7 +3782,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3794,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3807,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -3726,7 +3851,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3863,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3751,7 +3876,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Text) GetText() string {
@@ -3792,7 +3917,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +3929,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +3942,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TextEntity) GetType() string {
@@ -3861,7 +3986,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3873,7 +3998,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3886,7 +4011,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Media) GetRef() string {
@@ -3926,7 +4051,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4063,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4076,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -4023,7 +4148,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4160,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4173,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -4102,7 +4227,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4239,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4252,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -4198,7 +4323,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4210,7 +4335,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4223,7 +4348,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -4261,7 +4386,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4273,7 +4398,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4286,7 +4411,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Post) GetText() *Text {
@@ -4322,7 +4447,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4334,7 +4459,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4347,7 +4472,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -4377,7 +4502,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4389,7 +4514,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4402,7 +4527,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *File) GetMedia() *Media {
@@ -4452,7 +4577,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4589,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4477,7 +4602,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -4514,7 +4639,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4526,7 +4651,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4539,7 +4664,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -4581,7 +4706,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4593,7 +4718,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4606,7 +4731,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Link) GetUrl() string {
@@ -4670,7 +4795,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4682,7 +4807,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4695,7 +4820,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -4738,7 +4863,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4750,7 +4875,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4763,7 +4888,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -4787,7 +4912,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4799,7 +4924,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4812,7 +4937,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Contact) GetName() string {
@@ -4850,7 +4975,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4862,7 +4987,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4875,7 +5000,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Custom) GetType() string {
@@ -4914,7 +5039,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4926,7 +5051,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4939,7 +5064,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4990,13 +5115,14 @@ type MessageSent struct {
 	Markup            *ReplyMarkup `protobuf:"bytes,15,opt,name=markup,proto3" json:"markup,omitempty"`               // A bot's keyboard. Forwarded copies have none.
 	ViaBot            string       `protobuf:"bytes,16,opt,name=via_bot,json=viaBot,proto3" json:"via_bot,omitempty"` // The user ID of the inline bot whose result the author sent.
 	Imported          *Imported    `protobuf:"bytes,17,opt,name=imported,proto3" json:"imported,omitempty"`           // Set if the message was imported from another service.
+	Push              *PushContent `protobuf:"bytes,18,opt,name=push,proto3" json:"push,omitempty"`                   // As in SendRequest. Forwarded copies have none, and an edit of the text removes it.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5008,7 +5134,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5021,7 +5147,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -5143,6 +5269,13 @@ func (x *MessageSent) GetImported() *Imported {
 	return nil
 }
 
+func (x *MessageSent) GetPush() *PushContent {
+	if x != nil {
+		return x.Push
+	}
+	return nil
+}
+
 // Imported marks a message from an import. Clients must label such messages, because the server cannot verify them.
 type Imported struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5157,7 +5290,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5302,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5315,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Imported) GetAuthorName() string {
@@ -5229,7 +5362,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5241,7 +5374,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5254,7 +5387,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Generated) GetProvider() string {
@@ -5317,7 +5450,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5462,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5475,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -5362,7 +5495,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5374,7 +5507,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5387,7 +5520,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -5415,7 +5548,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5427,7 +5560,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5440,7 +5573,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -5469,7 +5602,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5481,7 +5614,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5494,7 +5627,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -5524,7 +5657,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5536,7 +5669,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5549,7 +5682,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -5578,7 +5711,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5590,7 +5723,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5603,7 +5736,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -5634,7 +5767,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +5779,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +5792,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -5696,7 +5829,7 @@ type ExportMessagesResponse_Item struct {
 
 func (x *ExportMessagesResponse_Item) Reset() {
 	*x = ExportMessagesResponse_Item{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[79]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5708,7 +5841,7 @@ func (x *ExportMessagesResponse_Item) String() string {
 func (*ExportMessagesResponse_Item) ProtoMessage() {}
 
 func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[79]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5772,7 +5905,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[80]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5784,7 +5917,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[80]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5797,7 +5930,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -5863,7 +5996,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12*\n" +
 	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x16\n" +
-	"\x06system\x18\x05 \x01(\bR\x06system\"\x80\x04\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\xb0\x04\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -5877,8 +6010,17 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x122\n" +
 	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12!\n" +
 	"\x03via\x18B \x01(\v2\x0f.kith.v1.ViaBotR\x03via\x12(\n" +
-	"\rlast_seen_seq\x18\t \x01(\x04B\x04\xc0\xb5\x18\x03R\vlastSeenSeq\x12\x1a\n" +
-	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x90\x01\n" +
+	"\rlast_seen_seq\x18\t \x01(\x04B\x04\xc0\xb5\x18\x03R\vlastSeenSeq\x12.\n" +
+	"\x04push\x18\n" +
+	" \x01(\v2\x14.kith.v1.PushContentB\x04\xb8\xb5\x18\x02R\x04push\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"d\n" +
+	"\vPushContent\x12\x14\n" +
+	"\x05title\x18\x01 \x01(\tR\x05title\x12\x12\n" +
+	"\x04body\x18\x02 \x01(\tR\x04body\x12+\n" +
+	"\x04data\x18\x03 \x03(\v2\x11.kith.v1.PushDataB\x04\xb8\xb5\x18\x04R\x04data\"2\n" +
+	"\bPushData\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x90\x01\n" +
 	"\x06ViaBot\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x122\n" +
 	"\x06markup\x18\x02 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\x1d\n" +
@@ -6040,7 +6182,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xcb\x06\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xd1\x06\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -6059,8 +6201,8 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\vshared_post\x18\x0f \x01(\v2\x13.kith.v1.SharedPostH\x00R\n" +
 	"sharedPost\x122\n" +
 	"\tencrypted\x18\x10 \x01(\v2\x12.kith.v1.EncryptedH\x00R\tencrypted\x12,\n" +
-	"\ainvoice\x18F \x01(\v2\x10.kith.v1.InvoiceH\x00R\ainvoice\x12B\n" +
-	"\x0fpayment_receipt\x18G \x01(\v2\x17.kith.v1.PaymentReceiptH\x00R\x0epaymentReceipt\x12)\n" +
+	"\ainvoice\x18F \x01(\v2\x10.kith.v1.InvoiceH\x00R\ainvoice\x12H\n" +
+	"\x0fpayment_receipt\x18G \x01(\v2\x17.kith.v1.PaymentReceiptB\x04\xb8\xb5\x18\x04H\x00R\x0epaymentReceipt\x12)\n" +
 	"\x04call\x18U \x01(\v2\x13.kith.v1.CallRecordH\x00R\x04call\x12\x10\n" +
 	"\x03ext\x18d \x01(\tR\x03extB\x06\n" +
 	"\x04typeJ\x04\b\v\x10\f\"\x8e\x02\n" +
@@ -6079,13 +6221,13 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\bDECLINED\x10\x04\x12\b\n" +
 	"\x04BUSY\x10\x05\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\x06\"\x9a\x04\n" +
+	"\x06FAILED\x10\x06\"\xa6\x04\n" +
 	"\aInvoice\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12$\n" +
-	"\x05photo\x18\x04 \x01(\v2\x0e.kith.v1.ImageR\x05photo\x12\x1a\n" +
-	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12-\n" +
+	"\x05photo\x18\x04 \x01(\v2\x0e.kith.v1.ImageR\x05photo\x12 \n" +
+	"\bcurrency\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04R\bcurrency\x12-\n" +
 	"\x06prices\x18\x06 \x03(\v2\x15.kith.v1.LabeledPriceR\x06prices\x12\x12\n" +
 	"\x04test\x18\a \x01(\bR\x04test\x12\x1b\n" +
 	"\tneed_name\x18\b \x01(\bR\bneedName\x12*\n" +
@@ -6095,8 +6237,8 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	" \x01(\bR\tneedEmail\x122\n" +
 	"\x15need_shipping_address\x18\v \x01(\bR\x13needShippingAddress\x12\x1a\n" +
 	"\bflexible\x18\f \x01(\bR\bflexible\x123\n" +
-	"\x16send_email_to_provider\x18\r \x01(\bR\x13sendEmailToProvider\x12'\n" +
-	"\x0fstart_parameter\x18\x0e \x01(\tR\x0estartParameter\x12%\n" +
+	"\x16send_email_to_provider\x18\r \x01(\bR\x13sendEmailToProvider\x12-\n" +
+	"\x0fstart_parameter\x18\x0e \x01(\tB\x04\xb8\xb5\x18\x04R\x0estartParameter\x12%\n" +
 	"\x0esealed_payload\x18\x0f \x01(\fR\rsealedPayload\"<\n" +
 	"\fLabeledPrice\x12\x14\n" +
 	"\x05label\x18\x01 \x01(\tR\x05label\x12\x16\n" +
@@ -6110,10 +6252,10 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\bshipping\x18\x06 \x01(\x12R\bshipping\x12\x1a\n" +
 	"\brefunded\x18\a \x01(\bR\brefunded\x12\x1f\n" +
 	"\vinvoice_seq\x18\b \x01(\x04R\n" +
-	"invoiceSeq\"y\n" +
-	"\tEncrypted\x12\x1e\n" +
+	"invoiceSeq\"\x7f\n" +
+	"\tEncrypted\x12$\n" +
 	"\n" +
-	"ciphertext\x18\x01 \x01(\tR\n" +
+	"ciphertext\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\n" +
 	"ciphertext\x12\x16\n" +
 	"\x06roster\x18\x02 \x01(\rR\x06roster\x12\x1e\n" +
 	"\n" +
@@ -6123,16 +6265,16 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x04Text\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12/\n" +
 	"\bentities\x18\x02 \x03(\v2\x13.kith.v1.TextEntityR\bentities\x12'\n" +
-	"\apreview\x18\x03 \x01(\v2\r.kith.v1.LinkR\apreview\"f\n" +
+	"\apreview\x18\x03 \x01(\v2\r.kith.v1.LinkR\apreview\"l\n" +
 	"\n" +
-	"TextEntity\x12\x12\n" +
-	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
+	"TextEntity\x12\x18\n" +
+	"\x04type\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\x04type\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x16\n" +
 	"\x06length\x18\x03 \x01(\rR\x06length\x12\x14\n" +
-	"\x05value\x18\x04 \x01(\tR\x05value\"C\n" +
-	"\x05Media\x12\x10\n" +
-	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
-	"\x04mime\x18\x02 \x01(\tR\x04mime\x12\x14\n" +
+	"\x05value\x18\x04 \x01(\tR\x05value\"O\n" +
+	"\x05Media\x12\x16\n" +
+	"\x03ref\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\x03ref\x12\x18\n" +
+	"\x04mime\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\x04mime\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\xfb\x01\n" +
 	"\x05Image\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
@@ -6186,11 +6328,11 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x1c\n" +
 	"\tperformer\x18\x02 \x01(\tR\tperformer\x12\x1f\n" +
 	"\vduration_ms\x18\x03 \x01(\rR\n" +
-	"durationMs\"Y\n" +
+	"durationMs\"_\n" +
 	"\aSticker\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
-	"\x05emoji\x18\x02 \x01(\tR\x05emoji\x12\x12\n" +
-	"\x04pack\x18\x03 \x01(\tR\x04pack\"\xb8\x01\n" +
+	"\x05emoji\x18\x02 \x01(\tR\x05emoji\x12\x18\n" +
+	"\x04pack\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\x04pack\"\xb8\x01\n" +
 	"\x04Link\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
@@ -6218,7 +6360,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
-	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xc0\x05\n" +
+	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xea\x05\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -6238,7 +6380,8 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x06silent\x18\x0e \x01(\bR\x06silent\x12,\n" +
 	"\x06markup\x18\x0f \x01(\v2\x14.kith.v1.ReplyMarkupR\x06markup\x12\x17\n" +
 	"\avia_bot\x18\x10 \x01(\tR\x06viaBot\x12-\n" +
-	"\bimported\x18\x11 \x01(\v2\x11.kith.v1.ImportedR\bimported:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\x8b\x01\n" +
+	"\bimported\x18\x11 \x01(\v2\x11.kith.v1.ImportedR\bimported\x12(\n" +
+	"\x04push\x18\x12 \x01(\v2\x14.kith.v1.PushContentR\x04push:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\x8b\x01\n" +
 	"\bImported\x12\x1f\n" +
 	"\vauthor_name\x18\x01 \x01(\tR\n" +
 	"authorName\x12\x16\n" +
@@ -6334,7 +6477,7 @@ func file_actors_feature_messaging_messages_messages_proto_rawDescGZIP() []byte 
 }
 
 var file_actors_feature_messaging_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                   // 0: kith.v1.Readers.Kind
 	(CallRecord_Outcome)(0),             // 1: kith.v1.CallRecord.Outcome
@@ -6342,205 +6485,210 @@ var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(*ExportMessagesRequest)(nil),       // 3: kith.v1.ExportMessagesRequest
 	(*ExportMessagesResponse)(nil),      // 4: kith.v1.ExportMessagesResponse
 	(*SendRequest)(nil),                 // 5: kith.v1.SendRequest
-	(*ViaBot)(nil),                      // 6: kith.v1.ViaBot
-	(*Readers)(nil),                     // 7: kith.v1.Readers
-	(*FileSource)(nil),                  // 8: kith.v1.FileSource
-	(*SendResponse)(nil),                // 9: kith.v1.SendResponse
-	(*Reply)(nil),                       // 10: kith.v1.Reply
-	(*ForwardRequest)(nil),              // 11: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),             // 12: kith.v1.ForwardResponse
-	(*ReadForForwardRequest)(nil),       // 13: kith.v1.ReadForForwardRequest
-	(*ReadForForwardResponse)(nil),      // 14: kith.v1.ReadForForwardResponse
-	(*ForwardedMessage)(nil),            // 15: kith.v1.ForwardedMessage
-	(*IsProtectedRequest)(nil),          // 16: kith.v1.IsProtectedRequest
-	(*IsProtectedResponse)(nil),         // 17: kith.v1.IsProtectedResponse
-	(*SharedHeadRequest)(nil),           // 18: kith.v1.SharedHeadRequest
-	(*SharedHeadResponse)(nil),          // 19: kith.v1.SharedHeadResponse
-	(*MayAttributeRequest)(nil),         // 20: kith.v1.MayAttributeRequest
-	(*MayAttributeResponse)(nil),        // 21: kith.v1.MayAttributeResponse
-	(*RecordCopiesRequest)(nil),         // 22: kith.v1.RecordCopiesRequest
-	(*RecordCopiesResponse)(nil),        // 23: kith.v1.RecordCopiesResponse
-	(*RevokeCopiesRequest)(nil),         // 24: kith.v1.RevokeCopiesRequest
-	(*RevokeCopiesResponse)(nil),        // 25: kith.v1.RevokeCopiesResponse
-	(*RevokeCopiesPageRequest)(nil),     // 26: kith.v1.RevokeCopiesPageRequest
-	(*RevokeCopiesPageResponse)(nil),    // 27: kith.v1.RevokeCopiesPageResponse
-	(*EraseCopiesPageRequest)(nil),      // 28: kith.v1.EraseCopiesPageRequest
-	(*EraseCopiesPageResponse)(nil),     // 29: kith.v1.EraseCopiesPageResponse
-	(*EditRequest)(nil),                 // 30: kith.v1.EditRequest
-	(*EditResponse)(nil),                // 31: kith.v1.EditResponse
-	(*RevokeRequest)(nil),               // 32: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),              // 33: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),        // 34: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil),       // 35: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),               // 36: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),              // 37: kith.v1.DeleteResponse
-	(*ClearHistoryRequest)(nil),         // 38: kith.v1.ClearHistoryRequest
-	(*ClearHistoryResponse)(nil),        // 39: kith.v1.ClearHistoryResponse
-	(*EraseClearedPageRequest)(nil),     // 40: kith.v1.EraseClearedPageRequest
-	(*EraseClearedPageResponse)(nil),    // 41: kith.v1.EraseClearedPageResponse
-	(*EraseUnreadableRequest)(nil),      // 42: kith.v1.EraseUnreadableRequest
-	(*EraseUnreadableResponse)(nil),     // 43: kith.v1.EraseUnreadableResponse
-	(*PurgePageRequest)(nil),            // 44: kith.v1.PurgePageRequest
-	(*PurgePageResponse)(nil),           // 45: kith.v1.PurgePageResponse
-	(*HistoryRequest)(nil),              // 46: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),             // 47: kith.v1.HistoryResponse
-	(*Content)(nil),                     // 48: kith.v1.Content
-	(*CallRecord)(nil),                  // 49: kith.v1.CallRecord
-	(*Invoice)(nil),                     // 50: kith.v1.Invoice
-	(*LabeledPrice)(nil),                // 51: kith.v1.LabeledPrice
-	(*PaymentReceipt)(nil),              // 52: kith.v1.PaymentReceipt
-	(*Encrypted)(nil),                   // 53: kith.v1.Encrypted
-	(*Text)(nil),                        // 54: kith.v1.Text
-	(*TextEntity)(nil),                  // 55: kith.v1.TextEntity
-	(*Media)(nil),                       // 56: kith.v1.Media
-	(*Image)(nil),                       // 57: kith.v1.Image
-	(*Voice)(nil),                       // 58: kith.v1.Voice
-	(*Video)(nil),                       // 59: kith.v1.Video
-	(*Album)(nil),                       // 60: kith.v1.Album
-	(*Post)(nil),                        // 61: kith.v1.Post
-	(*SharedPost)(nil),                  // 62: kith.v1.SharedPost
-	(*File)(nil),                        // 63: kith.v1.File
-	(*AudioTags)(nil),                   // 64: kith.v1.AudioTags
-	(*Sticker)(nil),                     // 65: kith.v1.Sticker
-	(*Link)(nil),                        // 66: kith.v1.Link
-	(*Location)(nil),                    // 67: kith.v1.Location
-	(*LiveLocation)(nil),                // 68: kith.v1.LiveLocation
-	(*Contact)(nil),                     // 69: kith.v1.Contact
-	(*Custom)(nil),                      // 70: kith.v1.Custom
-	(*Forwarded)(nil),                   // 71: kith.v1.Forwarded
-	(*MessageSent)(nil),                 // 72: kith.v1.MessageSent
-	(*Imported)(nil),                    // 73: kith.v1.Imported
-	(*Generated)(nil),                   // 74: kith.v1.Generated
-	(*ForwardedCopies)(nil),             // 75: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),               // 76: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),               // 77: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),             // 78: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),               // 79: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),              // 80: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),             // 81: kith.v1.MessagesExpired
-	(*ExportMessagesResponse_Item)(nil), // 82: kith.v1.ExportMessagesResponse.Item
-	(*Album_Item)(nil),                  // 83: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),                 // 84: kith.v1.ReplyMarkup
-	(*Interval)(nil),                    // 85: kith.v1.Interval
-	(*Event)(nil),                       // 86: kith.v1.Event
+	(*PushContent)(nil),                 // 6: kith.v1.PushContent
+	(*PushData)(nil),                    // 7: kith.v1.PushData
+	(*ViaBot)(nil),                      // 8: kith.v1.ViaBot
+	(*Readers)(nil),                     // 9: kith.v1.Readers
+	(*FileSource)(nil),                  // 10: kith.v1.FileSource
+	(*SendResponse)(nil),                // 11: kith.v1.SendResponse
+	(*Reply)(nil),                       // 12: kith.v1.Reply
+	(*ForwardRequest)(nil),              // 13: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),             // 14: kith.v1.ForwardResponse
+	(*ReadForForwardRequest)(nil),       // 15: kith.v1.ReadForForwardRequest
+	(*ReadForForwardResponse)(nil),      // 16: kith.v1.ReadForForwardResponse
+	(*ForwardedMessage)(nil),            // 17: kith.v1.ForwardedMessage
+	(*IsProtectedRequest)(nil),          // 18: kith.v1.IsProtectedRequest
+	(*IsProtectedResponse)(nil),         // 19: kith.v1.IsProtectedResponse
+	(*SharedHeadRequest)(nil),           // 20: kith.v1.SharedHeadRequest
+	(*SharedHeadResponse)(nil),          // 21: kith.v1.SharedHeadResponse
+	(*MayAttributeRequest)(nil),         // 22: kith.v1.MayAttributeRequest
+	(*MayAttributeResponse)(nil),        // 23: kith.v1.MayAttributeResponse
+	(*RecordCopiesRequest)(nil),         // 24: kith.v1.RecordCopiesRequest
+	(*RecordCopiesResponse)(nil),        // 25: kith.v1.RecordCopiesResponse
+	(*RevokeCopiesRequest)(nil),         // 26: kith.v1.RevokeCopiesRequest
+	(*RevokeCopiesResponse)(nil),        // 27: kith.v1.RevokeCopiesResponse
+	(*RevokeCopiesPageRequest)(nil),     // 28: kith.v1.RevokeCopiesPageRequest
+	(*RevokeCopiesPageResponse)(nil),    // 29: kith.v1.RevokeCopiesPageResponse
+	(*EraseCopiesPageRequest)(nil),      // 30: kith.v1.EraseCopiesPageRequest
+	(*EraseCopiesPageResponse)(nil),     // 31: kith.v1.EraseCopiesPageResponse
+	(*EditRequest)(nil),                 // 32: kith.v1.EditRequest
+	(*EditResponse)(nil),                // 33: kith.v1.EditResponse
+	(*RevokeRequest)(nil),               // 34: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),              // 35: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),        // 36: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),       // 37: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),               // 38: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),              // 39: kith.v1.DeleteResponse
+	(*ClearHistoryRequest)(nil),         // 40: kith.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),        // 41: kith.v1.ClearHistoryResponse
+	(*EraseClearedPageRequest)(nil),     // 42: kith.v1.EraseClearedPageRequest
+	(*EraseClearedPageResponse)(nil),    // 43: kith.v1.EraseClearedPageResponse
+	(*EraseUnreadableRequest)(nil),      // 44: kith.v1.EraseUnreadableRequest
+	(*EraseUnreadableResponse)(nil),     // 45: kith.v1.EraseUnreadableResponse
+	(*PurgePageRequest)(nil),            // 46: kith.v1.PurgePageRequest
+	(*PurgePageResponse)(nil),           // 47: kith.v1.PurgePageResponse
+	(*HistoryRequest)(nil),              // 48: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),             // 49: kith.v1.HistoryResponse
+	(*Content)(nil),                     // 50: kith.v1.Content
+	(*CallRecord)(nil),                  // 51: kith.v1.CallRecord
+	(*Invoice)(nil),                     // 52: kith.v1.Invoice
+	(*LabeledPrice)(nil),                // 53: kith.v1.LabeledPrice
+	(*PaymentReceipt)(nil),              // 54: kith.v1.PaymentReceipt
+	(*Encrypted)(nil),                   // 55: kith.v1.Encrypted
+	(*Text)(nil),                        // 56: kith.v1.Text
+	(*TextEntity)(nil),                  // 57: kith.v1.TextEntity
+	(*Media)(nil),                       // 58: kith.v1.Media
+	(*Image)(nil),                       // 59: kith.v1.Image
+	(*Voice)(nil),                       // 60: kith.v1.Voice
+	(*Video)(nil),                       // 61: kith.v1.Video
+	(*Album)(nil),                       // 62: kith.v1.Album
+	(*Post)(nil),                        // 63: kith.v1.Post
+	(*SharedPost)(nil),                  // 64: kith.v1.SharedPost
+	(*File)(nil),                        // 65: kith.v1.File
+	(*AudioTags)(nil),                   // 66: kith.v1.AudioTags
+	(*Sticker)(nil),                     // 67: kith.v1.Sticker
+	(*Link)(nil),                        // 68: kith.v1.Link
+	(*Location)(nil),                    // 69: kith.v1.Location
+	(*LiveLocation)(nil),                // 70: kith.v1.LiveLocation
+	(*Contact)(nil),                     // 71: kith.v1.Contact
+	(*Custom)(nil),                      // 72: kith.v1.Custom
+	(*Forwarded)(nil),                   // 73: kith.v1.Forwarded
+	(*MessageSent)(nil),                 // 74: kith.v1.MessageSent
+	(*Imported)(nil),                    // 75: kith.v1.Imported
+	(*Generated)(nil),                   // 76: kith.v1.Generated
+	(*ForwardedCopies)(nil),             // 77: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),               // 78: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),               // 79: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),             // 80: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),               // 81: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),              // 82: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),             // 83: kith.v1.MessagesExpired
+	(*ExportMessagesResponse_Item)(nil), // 84: kith.v1.ExportMessagesResponse.Item
+	(*Album_Item)(nil),                  // 85: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),                 // 86: kith.v1.ReplyMarkup
+	(*Interval)(nil),                    // 87: kith.v1.Interval
+	(*Event)(nil),                       // 88: kith.v1.Event
 }
 var file_actors_feature_messaging_messages_messages_proto_depIdxs = []int32{
-	82, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
-	48, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
-	10, // 2: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
-	7,  // 3: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
-	8,  // 4: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
-	84, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
-	6,  // 6: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
-	84, // 7: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
-	0,  // 8: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	15, // 9: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	48, // 10: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	71, // 11: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	74, // 12: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	76, // 13: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	48, // 14: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	84, // 15: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	85, // 16: kith.v1.EraseUnreadableRequest.readable:type_name -> kith.v1.Interval
-	85, // 17: kith.v1.PurgePageRequest.ranges:type_name -> kith.v1.Interval
-	86, // 18: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	54, // 19: kith.v1.Content.text:type_name -> kith.v1.Text
-	57, // 20: kith.v1.Content.image:type_name -> kith.v1.Image
-	58, // 21: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	59, // 22: kith.v1.Content.video:type_name -> kith.v1.Video
-	63, // 23: kith.v1.Content.file:type_name -> kith.v1.File
-	65, // 24: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	66, // 25: kith.v1.Content.link:type_name -> kith.v1.Link
-	67, // 26: kith.v1.Content.location:type_name -> kith.v1.Location
-	69, // 27: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	70, // 28: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	60, // 29: kith.v1.Content.album:type_name -> kith.v1.Album
-	68, // 30: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	61, // 31: kith.v1.Content.post:type_name -> kith.v1.Post
-	62, // 32: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	53, // 33: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	50, // 34: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
-	52, // 35: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
-	49, // 36: kith.v1.Content.call:type_name -> kith.v1.CallRecord
-	1,  // 37: kith.v1.CallRecord.outcome:type_name -> kith.v1.CallRecord.Outcome
-	57, // 38: kith.v1.Invoice.photo:type_name -> kith.v1.Image
-	51, // 39: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
-	55, // 40: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	66, // 41: kith.v1.Text.preview:type_name -> kith.v1.Link
-	56, // 42: kith.v1.Image.media:type_name -> kith.v1.Media
-	55, // 43: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
-	56, // 44: kith.v1.Voice.media:type_name -> kith.v1.Media
-	55, // 45: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
-	56, // 46: kith.v1.Video.media:type_name -> kith.v1.Media
-	57, // 47: kith.v1.Video.poster:type_name -> kith.v1.Image
-	55, // 48: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
-	83, // 49: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	55, // 50: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
-	54, // 51: kith.v1.Post.text:type_name -> kith.v1.Text
-	83, // 52: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	66, // 53: kith.v1.Post.link:type_name -> kith.v1.Link
-	56, // 54: kith.v1.File.media:type_name -> kith.v1.Media
-	55, // 55: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
-	64, // 56: kith.v1.File.audio:type_name -> kith.v1.AudioTags
-	56, // 57: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	56, // 58: kith.v1.Link.media:type_name -> kith.v1.Media
-	48, // 59: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	72, // 60: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	71, // 61: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	74, // 62: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	84, // 63: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	73, // 64: kith.v1.MessageSent.imported:type_name -> kith.v1.Imported
-	2,  // 65: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	76, // 66: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	72, // 67: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	48, // 68: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
-	57, // 69: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	59, // 70: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	5,  // 71: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	30, // 72: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	32, // 73: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	36, // 74: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	38, // 75: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	40, // 76: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	42, // 77: kith.v1.Messages.EraseUnreadable:input_type -> kith.v1.EraseUnreadableRequest
-	44, // 78: kith.v1.Messages.PurgePage:input_type -> kith.v1.PurgePageRequest
-	11, // 79: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	13, // 80: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	16, // 81: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	18, // 82: kith.v1.Messages.SharedHead:input_type -> kith.v1.SharedHeadRequest
-	20, // 83: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	22, // 84: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	24, // 85: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	26, // 86: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	28, // 87: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	34, // 88: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	46, // 89: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	3,  // 90: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
-	9,  // 91: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	31, // 92: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	33, // 93: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	37, // 94: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	39, // 95: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	41, // 96: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	43, // 97: kith.v1.Messages.EraseUnreadable:output_type -> kith.v1.EraseUnreadableResponse
-	45, // 98: kith.v1.Messages.PurgePage:output_type -> kith.v1.PurgePageResponse
-	12, // 99: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	14, // 100: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	17, // 101: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	19, // 102: kith.v1.Messages.SharedHead:output_type -> kith.v1.SharedHeadResponse
-	21, // 103: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	23, // 104: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	25, // 105: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	27, // 106: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	29, // 107: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	35, // 108: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	47, // 109: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	4,  // 110: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
-	91, // [91:111] is the sub-list for method output_type
-	71, // [71:91] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	84, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
+	50, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	12, // 2: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
+	9,  // 3: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
+	10, // 4: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
+	86, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	8,  // 6: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
+	6,  // 7: kith.v1.SendRequest.push:type_name -> kith.v1.PushContent
+	7,  // 8: kith.v1.PushContent.data:type_name -> kith.v1.PushData
+	86, // 9: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
+	0,  // 10: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
+	17, // 11: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
+	50, // 12: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	73, // 13: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	76, // 14: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	78, // 15: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	50, // 16: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	86, // 17: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	87, // 18: kith.v1.EraseUnreadableRequest.readable:type_name -> kith.v1.Interval
+	87, // 19: kith.v1.PurgePageRequest.ranges:type_name -> kith.v1.Interval
+	88, // 20: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	56, // 21: kith.v1.Content.text:type_name -> kith.v1.Text
+	59, // 22: kith.v1.Content.image:type_name -> kith.v1.Image
+	60, // 23: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	61, // 24: kith.v1.Content.video:type_name -> kith.v1.Video
+	65, // 25: kith.v1.Content.file:type_name -> kith.v1.File
+	67, // 26: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	68, // 27: kith.v1.Content.link:type_name -> kith.v1.Link
+	69, // 28: kith.v1.Content.location:type_name -> kith.v1.Location
+	71, // 29: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	72, // 30: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	62, // 31: kith.v1.Content.album:type_name -> kith.v1.Album
+	70, // 32: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	63, // 33: kith.v1.Content.post:type_name -> kith.v1.Post
+	64, // 34: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	55, // 35: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	52, // 36: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
+	54, // 37: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
+	51, // 38: kith.v1.Content.call:type_name -> kith.v1.CallRecord
+	1,  // 39: kith.v1.CallRecord.outcome:type_name -> kith.v1.CallRecord.Outcome
+	59, // 40: kith.v1.Invoice.photo:type_name -> kith.v1.Image
+	53, // 41: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
+	57, // 42: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	68, // 43: kith.v1.Text.preview:type_name -> kith.v1.Link
+	58, // 44: kith.v1.Image.media:type_name -> kith.v1.Media
+	57, // 45: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	58, // 46: kith.v1.Voice.media:type_name -> kith.v1.Media
+	57, // 47: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	58, // 48: kith.v1.Video.media:type_name -> kith.v1.Media
+	59, // 49: kith.v1.Video.poster:type_name -> kith.v1.Image
+	57, // 50: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	85, // 51: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	57, // 52: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	56, // 53: kith.v1.Post.text:type_name -> kith.v1.Text
+	85, // 54: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	68, // 55: kith.v1.Post.link:type_name -> kith.v1.Link
+	58, // 56: kith.v1.File.media:type_name -> kith.v1.Media
+	57, // 57: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	66, // 58: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	58, // 59: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	58, // 60: kith.v1.Link.media:type_name -> kith.v1.Media
+	50, // 61: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	74, // 62: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	73, // 63: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	76, // 64: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	86, // 65: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	75, // 66: kith.v1.MessageSent.imported:type_name -> kith.v1.Imported
+	6,  // 67: kith.v1.MessageSent.push:type_name -> kith.v1.PushContent
+	2,  // 68: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	78, // 69: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	74, // 70: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	50, // 71: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
+	59, // 72: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	61, // 73: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	5,  // 74: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	32, // 75: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	34, // 76: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	38, // 77: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	40, // 78: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	42, // 79: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	44, // 80: kith.v1.Messages.EraseUnreadable:input_type -> kith.v1.EraseUnreadableRequest
+	46, // 81: kith.v1.Messages.PurgePage:input_type -> kith.v1.PurgePageRequest
+	13, // 82: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	15, // 83: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	18, // 84: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	20, // 85: kith.v1.Messages.SharedHead:input_type -> kith.v1.SharedHeadRequest
+	22, // 86: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	24, // 87: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	26, // 88: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	28, // 89: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	30, // 90: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	36, // 91: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	48, // 92: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	3,  // 93: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
+	11, // 94: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	33, // 95: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	35, // 96: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	39, // 97: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	41, // 98: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	43, // 99: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	45, // 100: kith.v1.Messages.EraseUnreadable:output_type -> kith.v1.EraseUnreadableResponse
+	47, // 101: kith.v1.Messages.PurgePage:output_type -> kith.v1.PurgePageResponse
+	14, // 102: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	16, // 103: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	19, // 104: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	21, // 105: kith.v1.Messages.SharedHead:output_type -> kith.v1.SharedHeadResponse
+	23, // 106: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	25, // 107: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	27, // 108: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	29, // 109: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	31, // 110: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	37, // 111: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	49, // 112: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	4,  // 113: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
+	94, // [94:114] is the sub-list for method output_type
+	74, // [74:94] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messaging_messages_messages_proto_init() }
@@ -6552,13 +6700,13 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[43].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[45].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[45].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[47].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -6578,7 +6726,7 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 		(*Content_PaymentReceipt)(nil),
 		(*Content_Call)(nil),
 	}
-	file_actors_feature_messaging_messages_messages_proto_msgTypes[80].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[82].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -6588,7 +6736,7 @@ func file_actors_feature_messaging_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_messages_messages_proto_rawDesc), len(file_actors_feature_messaging_messages_messages_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   81,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -313,14 +313,15 @@ type PushNotification struct {
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
 	// The text to display, in the recipient's language. For "retract", it is a replacement text for
 	// platforms that cannot remove a notification, and is empty if the message was read.
-	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
-	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                           // The number of unread messages in unmuted chats, as in UnreadTotals.
-	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                         // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
-	UserId        string `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`           // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
-	CallId        uint64 `protobuf:"varint,11,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`          // For a "call:" tag, the ID to pass to Calls.Join or Calls.Leave.
-	Video         bool   `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`                          // For "ring", whether it is a video call.
-	ExpiresAt     int64  `protobuf:"varint,13,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // For "ring", when the ringing ends, in Unix milliseconds.
-	Language      string `protobuf:"bytes,14,opt,name=language,proto3" json:"language,omitempty"`                     // For "ring", the language of `body`, for labeling buttons. The default is English.
+	Body          string      `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
+	Badge         uint64      `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                           // The number of unread messages in unmuted chats, as in UnreadTotals.
+	Silent        bool        `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                         // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
+	UserId        string      `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`           // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
+	CallId        uint64      `protobuf:"varint,11,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`          // For a "call:" tag, the ID to pass to Calls.Join or Calls.Leave.
+	Video         bool        `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`                          // For "ring", whether it is a video call.
+	ExpiresAt     int64       `protobuf:"varint,13,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // For "ring", when the ringing ends, in Unix milliseconds.
+	Language      string      `protobuf:"bytes,14,opt,name=language,proto3" json:"language,omitempty"`                     // For "ring", the language of `body`, for labeling buttons. The default is English.
+	Data          []*PushData `protobuf:"bytes,15,rep,name=data,proto3" json:"data,omitempty"`                             // From the message's PushContent. Omitted if previews are restricted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +452,13 @@ func (x *PushNotification) GetLanguage() string {
 		return x.Language
 	}
 	return ""
+}
+
+func (x *PushNotification) GetData() []*PushData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
 }
 
 // A PushAddress is the destination of a device's notifications.
@@ -3705,6 +3713,8 @@ type PushPeekResponse_Message struct {
 	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                              // The user who asked the assistant or, for an unsigned message, who added the caller.
 	TtlSeconds    uint32                 `protobuf:"varint,8,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // As in ComposePushResponse.
 	Silent        bool                   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                           // As in MessageSent.
+	Title         string                 `protobuf:"bytes,10,opt,name=title,proto3" json:"title,omitempty"`                             // From the message's PushContent, truncated.
+	Data          []*PushData            `protobuf:"bytes,11,rep,name=data,proto3" json:"data,omitempty"`                               // From the message's PushContent.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3802,11 +3812,25 @@ func (x *PushPeekResponse_Message) GetSilent() bool {
 	return false
 }
 
+func (x *PushPeekResponse_Message) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *PushPeekResponse_Message) GetData() []*PushData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
 var File_actors_feature_messaging_push_push_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/messaging/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a.actors/feature/community/notices/notices.proto\x1a\x17actors/pb/options.proto\"\xe2\x02\n" +
+	"(actors/feature/messaging/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a.actors/feature/community/notices/notices.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x89\x03\n" +
 	"\x10PushNotification\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
@@ -3823,7 +3847,8 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x05video\x18\f \x01(\bR\x05video\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\r \x01(\x03R\texpiresAt\x12\x1a\n" +
-	"\blanguage\x18\x0e \x01(\tR\blanguage\"\xa4\x02\n" +
+	"\blanguage\x18\x0e \x01(\tR\blanguage\x12%\n" +
+	"\x04data\x18\x0f \x03(\v2\x11.kith.v1.PushDataR\x04data\"\xa4\x02\n" +
 	"\vPushAddress\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x16\n" +
@@ -3977,7 +4002,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\x90\x05\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xcd\x05\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3993,7 +4018,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x05owner\x18\v \x01(\tR\x05owner\x12\x16\n" +
 	"\x06sender\x18\f \x01(\tR\x06sender\x12\x1f\n" +
 	"\vsender_name\x18\r \x01(\tR\n" +
-	"senderName\x1a\xda\x01\n" +
+	"senderName\x1a\x97\x02\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
@@ -4004,7 +4029,10 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x05asker\x18\a \x01(\tR\x05asker\x12\x1f\n" +
 	"\vttl_seconds\x18\b \x01(\rR\n" +
 	"ttlSeconds\x12\x16\n" +
-	"\x06silent\x18\t \x01(\bR\x06silent\"\x1a\n" +
+	"\x06silent\x18\t \x01(\bR\x06silent\x12\x14\n" +
+	"\x05title\x18\n" +
+	" \x01(\tR\x05title\x12%\n" +
+	"\x04data\x18\v \x03(\v2\x11.kith.v1.PushDataR\x04data\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
@@ -4207,88 +4235,91 @@ var file_actors_feature_messaging_push_push_proto_goTypes = []any{
 	(*PushRing)(nil),                     // 59: kith.v1.PushRing
 	(*PushRetracted)(nil),                // 60: kith.v1.PushRetracted
 	(*PushPeekResponse_Message)(nil),     // 61: kith.v1.PushPeekResponse.Message
-	(Conversation_Type)(0),               // 62: kith.v1.Conversation.Type
-	(PersonNotice_Kind)(0),               // 63: kith.v1.PersonNotice.Kind
+	(*PushData)(nil),                     // 62: kith.v1.PushData
+	(Conversation_Type)(0),               // 63: kith.v1.Conversation.Type
+	(PersonNotice_Kind)(0),               // 64: kith.v1.PersonNotice.Kind
 }
 var file_actors_feature_messaging_push_push_proto_depIdxs = []int32{
-	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
-	0,  // 1: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
-	52, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
-	0,  // 3: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
-	5,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
-	52, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
-	24, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushLogRange
-	27, // 7: kith.v1.PushReceiversResponse.receivers:type_name -> kith.v1.PushReceiver
-	47, // 8: kith.v1.PushReceiver.peek:type_name -> kith.v1.PushPeekResponse
-	24, // 9: kith.v1.EnqueuePushRequest.news:type_name -> kith.v1.PushLogRange
-	27, // 10: kith.v1.EnqueuePushRequest.receiver:type_name -> kith.v1.PushReceiver
-	31, // 11: kith.v1.EnqueuePushResponse.due:type_name -> kith.v1.PushTarget
-	30, // 12: kith.v1.EnqueuePushResponse.handoffs:type_name -> kith.v1.PushHandoff
-	35, // 13: kith.v1.PushHandoff.composed:type_name -> kith.v1.ComposePushResponse
-	58, // 14: kith.v1.PushHandoff.queued:type_name -> kith.v1.PushNotice
-	0,  // 15: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
-	31, // 16: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
-	58, // 17: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
-	4,  // 18: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
-	5,  // 19: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
-	31, // 20: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
-	58, // 21: kith.v1.RecordPushResultRequest.notice:type_name -> kith.v1.PushNotice
-	1,  // 22: kith.v1.RecordPushResultRequest.outcome:type_name -> kith.v1.RecordPushResultRequest.Outcome
-	62, // 23: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
-	61, // 24: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	61, // 25: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
-	62, // 26: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
-	2,  // 27: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	63, // 28: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
-	0,  // 29: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	58, // 30: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
-	2,  // 31: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
-	3,  // 32: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
-	63, // 33: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
-	59, // 34: kith.v1.PushNotice.ring:type_name -> kith.v1.PushRing
-	6,  // 35: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	8,  // 36: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	10, // 37: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	12, // 38: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	14, // 39: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	16, // 40: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
-	18, // 41: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
-	20, // 42: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
-	22, // 43: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
-	25, // 44: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	28, // 45: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
-	32, // 46: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	34, // 47: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	36, // 48: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
-	42, // 49: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	38, // 50: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
-	40, // 51: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
-	44, // 52: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	46, // 53: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	7,  // 54: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	9,  // 55: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	11, // 56: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	13, // 57: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	15, // 58: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	17, // 59: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
-	19, // 60: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
-	21, // 61: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
-	23, // 62: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
-	26, // 63: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	29, // 64: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
-	33, // 65: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	35, // 66: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	37, // 67: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
-	43, // 68: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	39, // 69: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
-	41, // 70: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
-	45, // 71: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	47, // 72: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	54, // [54:73] is the sub-list for method output_type
-	35, // [35:54] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	62, // 0: kith.v1.PushNotification.data:type_name -> kith.v1.PushData
+	0,  // 1: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
+	0,  // 2: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
+	52, // 3: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
+	0,  // 4: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
+	5,  // 5: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
+	52, // 6: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
+	24, // 7: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushLogRange
+	27, // 8: kith.v1.PushReceiversResponse.receivers:type_name -> kith.v1.PushReceiver
+	47, // 9: kith.v1.PushReceiver.peek:type_name -> kith.v1.PushPeekResponse
+	24, // 10: kith.v1.EnqueuePushRequest.news:type_name -> kith.v1.PushLogRange
+	27, // 11: kith.v1.EnqueuePushRequest.receiver:type_name -> kith.v1.PushReceiver
+	31, // 12: kith.v1.EnqueuePushResponse.due:type_name -> kith.v1.PushTarget
+	30, // 13: kith.v1.EnqueuePushResponse.handoffs:type_name -> kith.v1.PushHandoff
+	35, // 14: kith.v1.PushHandoff.composed:type_name -> kith.v1.ComposePushResponse
+	58, // 15: kith.v1.PushHandoff.queued:type_name -> kith.v1.PushNotice
+	0,  // 16: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
+	31, // 17: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
+	58, // 18: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
+	4,  // 19: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
+	5,  // 20: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
+	31, // 21: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
+	58, // 22: kith.v1.RecordPushResultRequest.notice:type_name -> kith.v1.PushNotice
+	1,  // 23: kith.v1.RecordPushResultRequest.outcome:type_name -> kith.v1.RecordPushResultRequest.Outcome
+	63, // 24: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	61, // 25: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	61, // 26: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
+	63, // 27: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	2,  // 28: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
+	64, // 29: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
+	0,  // 30: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
+	58, // 31: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	2,  // 32: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
+	3,  // 33: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
+	64, // 34: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
+	59, // 35: kith.v1.PushNotice.ring:type_name -> kith.v1.PushRing
+	62, // 36: kith.v1.PushPeekResponse.Message.data:type_name -> kith.v1.PushData
+	6,  // 37: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	8,  // 38: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	10, // 39: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	12, // 40: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	14, // 41: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	16, // 42: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
+	18, // 43: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
+	20, // 44: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
+	22, // 45: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
+	25, // 46: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	28, // 47: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
+	32, // 48: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	34, // 49: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	36, // 50: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
+	42, // 51: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	38, // 52: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
+	40, // 53: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
+	44, // 54: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	46, // 55: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	7,  // 56: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	9,  // 57: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	11, // 58: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	13, // 59: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	15, // 60: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	17, // 61: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
+	19, // 62: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
+	21, // 63: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
+	23, // 64: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
+	26, // 65: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	29, // 66: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
+	33, // 67: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	35, // 68: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	37, // 69: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
+	43, // 70: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	39, // 71: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
+	41, // 72: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
+	45, // 73: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	47, // 74: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	56, // [56:75] is the sub-list for method output_type
+	37, // [37:56] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messaging_push_push_proto_init() }
@@ -4298,6 +4329,7 @@ func file_actors_feature_messaging_push_push_proto_init() {
 	}
 	file_actors_conversation_conversation_proto_init()
 	file_actors_feature_community_notices_notices_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -21,6 +21,931 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// A WebhookEvent is the JSON body of a request that delivers an event to your webhook.
+type WebhookEvent struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`           // The name of the event, such as "message.sent" for MessageSent.
+	Timestamp     string                 `protobuf:"bytes,2,opt,name=timestamp,proto3" json:"timestamp,omitempty"` // When the event happened, in RFC 3339 format.
+	Data          *WebhookEventData      `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookEvent) Reset() {
+	*x = WebhookEvent{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookEvent) ProtoMessage() {}
+
+func (x *WebhookEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookEvent.ProtoReflect.Descriptor instead.
+func (*WebhookEvent) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *WebhookEvent) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetTimestamp() string {
+	if x != nil {
+		return x.Timestamp
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetData() *WebhookEventData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type WebhookEventData struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Tenant         string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Set for conversation events and MessagesUnread.
+	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                          // Set for account and sanction events, and MessagesUnread.
+	// The users of a direct conversation who did not receive the event. Never reveal it to the sender.
+	HiddenFrom    []string        `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"`
+	In            *WebhookSetting `protobuf:"bytes,5,opt,name=in,proto3" json:"in,omitempty"` // Set with `conversation_id`.
+	Event         *Event          `protobuf:"bytes,6,opt,name=event,proto3" json:"event,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookEventData) Reset() {
+	*x = WebhookEventData{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookEventData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookEventData) ProtoMessage() {}
+
+func (x *WebhookEventData) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookEventData.ProtoReflect.Descriptor instead.
+func (*WebhookEventData) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WebhookEventData) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *WebhookEventData) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *WebhookEventData) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *WebhookEventData) GetHiddenFrom() []string {
+	if x != nil {
+		return x.HiddenFrom
+	}
+	return nil
+}
+
+func (x *WebhookEventData) GetIn() *WebhookSetting {
+	if x != nil {
+		return x.In
+	}
+	return nil
+}
+
+func (x *WebhookEventData) GetEvent() *Event {
+	if x != nil {
+		return x.Event
+	}
+	return nil
+}
+
+// A MessageCheck is the JSON body of a request that lets your webhook accept, refuse or rewrite what a user
+// wrote. Respond with a MessageCheckResult.
+type MessageCheck struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`           // Always "message.check".
+	Timestamp     string                 `protobuf:"bytes,2,opt,name=timestamp,proto3" json:"timestamp,omitempty"` // The current time, in RFC 3339 format.
+	Data          *MessageCheckData      `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageCheck) Reset() {
+	*x = MessageCheck{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageCheck) ProtoMessage() {}
+
+func (x *MessageCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageCheck.ProtoReflect.Descriptor instead.
+func (*MessageCheck) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *MessageCheck) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *MessageCheck) GetTimestamp() string {
+	if x != nil {
+		return x.Timestamp
+	}
+	return ""
+}
+
+func (x *MessageCheck) GetData() *MessageCheckData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type MessageCheckData struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Tenant         string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Absent outside a conversation, such as for a profile.
+	UserId         *string                `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3,oneof" json:"user_id,omitempty"`                    // The author. It is empty if a server key acts as the tenant.
+	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`                                             // Set if an existing message is edited.
+	Method         string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"`                                        // The API method, such as "Profiles.Change". Absent for a new or edited message.
+	In             *WebhookSetting        `protobuf:"bytes,6,opt,name=in,proto3" json:"in,omitempty"`                                                // Set with `conversation_id`.
+	Content        *Content               `protobuf:"bytes,7,opt,name=content,proto3" json:"content,omitempty"`                                      // The message. For other text, a text message with one line for each field.
+	Texts          []*CheckedText         `protobuf:"bytes,8,rep,name=texts,proto3" json:"texts,omitempty"`                                          // Every non-empty text that can be rewritten.
+	ServerKey      bool                   `protobuf:"varint,9,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"`                // Whether a server key made the call, as a user or as the tenant.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *MessageCheckData) Reset() {
+	*x = MessageCheckData{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageCheckData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageCheckData) ProtoMessage() {}
+
+func (x *MessageCheckData) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageCheckData.ProtoReflect.Descriptor instead.
+func (*MessageCheckData) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MessageCheckData) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *MessageCheckData) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *MessageCheckData) GetUserId() string {
+	if x != nil && x.UserId != nil {
+		return *x.UserId
+	}
+	return ""
+}
+
+func (x *MessageCheckData) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *MessageCheckData) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *MessageCheckData) GetIn() *WebhookSetting {
+	if x != nil {
+		return x.In
+	}
+	return nil
+}
+
+func (x *MessageCheckData) GetContent() *Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *MessageCheckData) GetTexts() []*CheckedText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+func (x *MessageCheckData) GetServerKey() bool {
+	if x != nil {
+		return x.ServerKey
+	}
+	return false
+}
+
+// A CheckedText is one text field of a call.
+type CheckedText struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field,proto3" json:"field,omitempty"` // Its path in the method's request, such as "content.image.caption" or "options[1]".
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckedText) Reset() {
+	*x = CheckedText{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckedText) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckedText) ProtoMessage() {}
+
+func (x *CheckedText) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckedText.ProtoReflect.Descriptor instead.
+func (*CheckedText) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CheckedText) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *CheckedText) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// A MessageCheckResult is the JSON response to a MessageCheck. An empty one accepts the text unchanged. If it has an
+// unknown field, or a replacement is invalid, the user's call fails with `message_rewrite_invalid`.
+type MessageCheckResult struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
+	Reason  string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // For a refusal, up to 200 characters to show to the user.
+	// Replacements for the request's `texts`, which cannot be empty. Unchanged texts can be omitted.
+	Texts         []*CheckedText `protobuf:"bytes,3,rep,name=texts,proto3" json:"texts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageCheckResult) Reset() {
+	*x = MessageCheckResult{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageCheckResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageCheckResult) ProtoMessage() {}
+
+func (x *MessageCheckResult) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageCheckResult.ProtoReflect.Descriptor instead.
+func (*MessageCheckResult) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *MessageCheckResult) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+func (x *MessageCheckResult) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *MessageCheckResult) GetTexts() []*CheckedText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+// MessagesUnread tells the tenant's webhook that a user has left a chat's messages unread for `unread_webhook_delay`.
+// It is not sent again for that chat until the user has read those messages. Clients can ignore it.
+type MessagesUnread struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Unread         uint32                 `protobuf:"varint,2,opt,name=unread,proto3" json:"unread,omitempty"` // The chat's unread count at delivery time. Only the webhook receives it.
+	// The last unread MessageSent that is not from a blocked user. Only the webhook receives it. It is absent for a
+	// message request or a discreet chat, whose text must not appear in notifications.
+	Last          *Event `protobuf:"bytes,3,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessagesUnread) Reset() {
+	*x = MessagesUnread{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessagesUnread) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessagesUnread) ProtoMessage() {}
+
+func (x *MessagesUnread) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessagesUnread.ProtoReflect.Descriptor instead.
+func (*MessagesUnread) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *MessagesUnread) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *MessagesUnread) GetUnread() uint32 {
+	if x != nil {
+		return x.Unread
+	}
+	return 0
+}
+
+func (x *MessagesUnread) GetLast() *Event {
+	if x != nil {
+		return x.Last
+	}
+	return nil
+}
+
+// UnreadReported is the last message that a member's MessagesUnread event covered.
+type UnreadReported struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ordinal       uint64                 `protobuf:"varint,1,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnreadReported) Reset() {
+	*x = UnreadReported{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadReported) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadReported) ProtoMessage() {}
+
+func (x *UnreadReported) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadReported.ProtoReflect.Descriptor instead.
+func (*UnreadReported) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *UnreadReported) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
+type FindUnreadRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindUnreadRequest) Reset() {
+	*x = FindUnreadRequest{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindUnreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindUnreadRequest) ProtoMessage() {}
+
+func (x *FindUnreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindUnreadRequest.ProtoReflect.Descriptor instead.
+func (*FindUnreadRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *FindUnreadRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type FindUnreadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindUnreadResponse) Reset() {
+	*x = FindUnreadResponse{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindUnreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindUnreadResponse) ProtoMessage() {}
+
+func (x *FindUnreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindUnreadResponse.ProtoReflect.Descriptor instead.
+func (*FindUnreadResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{9}
+}
+
+type UnreadFilterRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	User           uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Type           Conversation_Type      `protobuf:"varint,3,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *UnreadFilterRequest) Reset() {
+	*x = UnreadFilterRequest{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadFilterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadFilterRequest) ProtoMessage() {}
+
+func (x *UnreadFilterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadFilterRequest.ProtoReflect.Descriptor instead.
+func (*UnreadFilterRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *UnreadFilterRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *UnreadFilterRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *UnreadFilterRequest) GetType() Conversation_Type {
+	if x != nil {
+		return x.Type
+	}
+	return Conversation_TYPE_UNSPECIFIED
+}
+
+type UnreadFilterResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wanted        bool                   `protobuf:"varint,1,opt,name=wanted,proto3" json:"wanted,omitempty"`          // False if the user has muted, hidden or left the chat.
+	Blocked       []uint64               `protobuf:"varint,2,rep,packed,name=blocked,proto3" json:"blocked,omitempty"` // The numbers of the users whom the user has blocked.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnreadFilterResponse) Reset() {
+	*x = UnreadFilterResponse{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadFilterResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadFilterResponse) ProtoMessage() {}
+
+func (x *UnreadFilterResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadFilterResponse.ProtoReflect.Descriptor instead.
+func (*UnreadFilterResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *UnreadFilterResponse) GetWanted() bool {
+	if x != nil {
+		return x.Wanted
+	}
+	return false
+}
+
+func (x *UnreadFilterResponse) GetBlocked() []uint64 {
+	if x != nil {
+		return x.Blocked
+	}
+	return nil
+}
+
+type ReportUnreadRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReportUnreadRequest) Reset() {
+	*x = ReportUnreadRequest{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportUnreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportUnreadRequest) ProtoMessage() {}
+
+func (x *ReportUnreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportUnreadRequest.ProtoReflect.Descriptor instead.
+func (*ReportUnreadRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ReportUnreadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type ReportUnreadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportUnreadResponse) Reset() {
+	*x = ReportUnreadResponse{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportUnreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportUnreadResponse) ProtoMessage() {}
+
+func (x *ReportUnreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportUnreadResponse.ProtoReflect.Descriptor instead.
+func (*ReportUnreadResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{13}
+}
+
+type ShowUnreadRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Blocked        []uint64               `protobuf:"varint,3,rep,packed,name=blocked,proto3" json:"blocked,omitempty"` // As in UnreadFilterResponse.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ShowUnreadRequest) Reset() {
+	*x = ShowUnreadRequest{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowUnreadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowUnreadRequest) ProtoMessage() {}
+
+func (x *ShowUnreadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowUnreadRequest.ProtoReflect.Descriptor instead.
+func (*ShowUnreadRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ShowUnreadRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ShowUnreadRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ShowUnreadRequest) GetBlocked() []uint64 {
+	if x != nil {
+		return x.Blocked
+	}
+	return nil
+}
+
+type ShowUnreadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Unread        *MessagesUnread        `protobuf:"bytes,1,opt,name=unread,proto3" json:"unread,omitempty"` // Absent if there is nothing left to report.
+	Setting       *WebhookSetting        `protobuf:"bytes,2,opt,name=setting,proto3" json:"setting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShowUnreadResponse) Reset() {
+	*x = ShowUnreadResponse{}
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowUnreadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowUnreadResponse) ProtoMessage() {}
+
+func (x *ShowUnreadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowUnreadResponse.ProtoReflect.Descriptor instead.
+func (*ShowUnreadResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ShowUnreadResponse) GetUnread() *MessagesUnread {
+	if x != nil {
+		return x.Unread
+	}
+	return nil
+}
+
+func (x *ShowUnreadResponse) GetSetting() *WebhookSetting {
+	if x != nil {
+		return x.Setting
+	}
+	return nil
+}
+
 // ShowWebhookRequest requests an event in the form in which it is sent to the webhook.
 type ShowWebhookRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -32,7 +957,7 @@ type ShowWebhookRequest struct {
 
 func (x *ShowWebhookRequest) Reset() {
 	*x = ShowWebhookRequest{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +969,7 @@ func (x *ShowWebhookRequest) String() string {
 func (*ShowWebhookRequest) ProtoMessage() {}
 
 func (x *ShowWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +982,7 @@ func (x *ShowWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ShowWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ShowWebhookRequest) GetConversationId() uint64 {
@@ -83,7 +1008,7 @@ type ShowAccountWebhookRequest struct {
 
 func (x *ShowAccountWebhookRequest) Reset() {
 	*x = ShowAccountWebhookRequest{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +1020,7 @@ func (x *ShowAccountWebhookRequest) String() string {
 func (*ShowAccountWebhookRequest) ProtoMessage() {}
 
 func (x *ShowAccountWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +1033,7 @@ func (x *ShowAccountWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowAccountWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ShowAccountWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ShowAccountWebhookRequest) GetSeq() uint64 {
@@ -127,7 +1052,7 @@ type ShowReportWebhookRequest struct {
 
 func (x *ShowReportWebhookRequest) Reset() {
 	*x = ShowReportWebhookRequest{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -139,7 +1064,7 @@ func (x *ShowReportWebhookRequest) String() string {
 func (*ShowReportWebhookRequest) ProtoMessage() {}
 
 func (x *ShowReportWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -152,7 +1077,7 @@ func (x *ShowReportWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReportWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ShowReportWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ShowReportWebhookRequest) GetSeq() uint64 {
@@ -163,19 +1088,20 @@ func (x *ShowReportWebhookRequest) GetSeq() uint64 {
 }
 
 type ShowWebhookResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`                               // The webhook event type, such as "message.sent".
-	Event         *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                             // Absent if the event is no longer in the log.
-	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // The account's user. Set only for account events.
-	HiddenFrom    []string               `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"` // The participants of a direct conversation who do not receive the event.
-	Setting       *WebhookSetting        `protobuf:"bytes,5,opt,name=setting,proto3" json:"setting,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Type           string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`                               // The webhook event type, such as "message.sent".
+	Event          *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                             // Absent if the event is no longer in the log.
+	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // The account's user. Set only for account events.
+	HiddenFrom     []string               `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"` // The participants of a direct conversation who do not receive the event.
+	Setting        *WebhookSetting        `protobuf:"bytes,5,opt,name=setting,proto3" json:"setting,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,6,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Set if an account event is about a conversation.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ShowWebhookResponse) Reset() {
 	*x = ShowWebhookResponse{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -187,7 +1113,7 @@ func (x *ShowWebhookResponse) String() string {
 func (*ShowWebhookResponse) ProtoMessage() {}
 
 func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +1126,7 @@ func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ShowWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ShowWebhookResponse) GetType() string {
@@ -238,6 +1164,13 @@ func (x *ShowWebhookResponse) GetSetting() *WebhookSetting {
 	return nil
 }
 
+func (x *ShowWebhookResponse) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
 // A WebhookSetting describes where a message was posted and who can read it.
 type WebhookSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -251,7 +1184,7 @@ type WebhookSetting struct {
 
 func (x *WebhookSetting) Reset() {
 	*x = WebhookSetting{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +1196,7 @@ func (x *WebhookSetting) String() string {
 func (*WebhookSetting) ProtoMessage() {}
 
 func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +1209,7 @@ func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookSetting.ProtoReflect.Descriptor instead.
 func (*WebhookSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WebhookSetting) GetType() Conversation_Type {
@@ -314,13 +1247,16 @@ type CheckMessageRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the edited message, or zero for a new message.
 	Setting        *WebhookSetting        `protobuf:"bytes,4,opt,name=setting,proto3" json:"setting,omitempty"`
 	Method         string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"` // The command whose SHARED text is checked. Empty for a sent or edited message.
+	Texts          []*CheckedText         `protobuf:"bytes,6,rep,name=texts,proto3" json:"texts,omitempty"`
+	Callback       *CallbackMessage       `protobuf:"bytes,7,opt,name=callback,proto3" json:"callback,omitempty"`   // The sender and recipient, without content. Absent if callbacks do not apply.
+	Forwarded      []*Content             `protobuf:"bytes,8,rep,name=forwarded,proto3" json:"forwarded,omitempty"` // The messages of Messages.Forward.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CheckMessageRequest) Reset() {
 	*x = CheckMessageRequest{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +1268,7 @@ func (x *CheckMessageRequest) String() string {
 func (*CheckMessageRequest) ProtoMessage() {}
 
 func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +1281,7 @@ func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageRequest.ProtoReflect.Descriptor instead.
 func (*CheckMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CheckMessageRequest) GetConversationId() uint64 {
@@ -383,20 +1319,44 @@ func (x *CheckMessageRequest) GetMethod() string {
 	return ""
 }
 
+func (x *CheckMessageRequest) GetTexts() []*CheckedText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+func (x *CheckMessageRequest) GetCallback() *CallbackMessage {
+	if x != nil {
+		return x.Callback
+	}
+	return nil
+}
+
+func (x *CheckMessageRequest) GetForwarded() []*Content {
+	if x != nil {
+		return x.Forwarded
+	}
+	return nil
+}
+
 type CheckMessageResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
 	Reason  string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // Shown to the sender.
 	// True if the webhook was not called, because the server has too many checks in progress or is starting
 	// or stopping.
-	Busy          bool `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
+	Busy          bool           `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
+	Texts         []*CheckedText `protobuf:"bytes,4,rep,name=texts,proto3" json:"texts,omitempty"`     // Replacements. A later one overrides an earlier one.
+	Invalid       string         `protobuf:"bytes,5,opt,name=invalid,proto3" json:"invalid,omitempty"` // Why the endpoint's response, which may have been a rewrite, cannot be used.
+	Failed        bool           `protobuf:"varint,6,opt,name=failed,proto3" json:"failed,omitempty"`  // A callback with on_failure = "refuse" gave no valid response.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CheckMessageResponse) Reset() {
 	*x = CheckMessageResponse{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +1368,7 @@ func (x *CheckMessageResponse) String() string {
 func (*CheckMessageResponse) ProtoMessage() {}
 
 func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +1381,7 @@ func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageResponse.ProtoReflect.Descriptor instead.
 func (*CheckMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckMessageResponse) GetRefused() bool {
@@ -445,6 +1405,27 @@ func (x *CheckMessageResponse) GetBusy() bool {
 	return false
 }
 
+func (x *CheckMessageResponse) GetTexts() []*CheckedText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+func (x *CheckMessageResponse) GetInvalid() string {
+	if x != nil {
+		return x.Invalid
+	}
+	return ""
+}
+
+func (x *CheckMessageResponse) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 // A CallbackMessage is a message as a callback receives it.
 type CallbackMessage struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -463,7 +1444,7 @@ type CallbackMessage struct {
 
 func (x *CallbackMessage) Reset() {
 	*x = CallbackMessage{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +1456,7 @@ func (x *CallbackMessage) String() string {
 func (*CallbackMessage) ProtoMessage() {}
 
 func (x *CallbackMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +1469,7 @@ func (x *CallbackMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallbackMessage.ProtoReflect.Descriptor instead.
 func (*CallbackMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CallbackMessage) GetConversationId() uint64 {
@@ -554,127 +1535,6 @@ func (x *CallbackMessage) GetParentId() uint64 {
 	return 0
 }
 
-type PreSendRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Messages      []*CallbackMessage     `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PreSendRequest) Reset() {
-	*x = PreSendRequest{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PreSendRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PreSendRequest) ProtoMessage() {}
-
-func (x *PreSendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PreSendRequest.ProtoReflect.Descriptor instead.
-func (*PreSendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *PreSendRequest) GetMessages() []*CallbackMessage {
-	if x != nil {
-		return x.Messages
-	}
-	return nil
-}
-
-type PreSendResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
-	Code    string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`      // The reason for a refusal, which is shown to the sender.
-	Busy    bool                   `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`     // As in CheckMessageResponse.
-	Failed  bool                   `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"` // A callback with on_failure = "refuse" gave no valid response.
-	// Empty if nothing was rewritten. Otherwise, the content of each message, which must be validated again.
-	Contents      []*Content `protobuf:"bytes,5,rep,name=contents,proto3" json:"contents,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PreSendResponse) Reset() {
-	*x = PreSendResponse{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PreSendResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PreSendResponse) ProtoMessage() {}
-
-func (x *PreSendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PreSendResponse.ProtoReflect.Descriptor instead.
-func (*PreSendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *PreSendResponse) GetRefused() bool {
-	if x != nil {
-		return x.Refused
-	}
-	return false
-}
-
-func (x *PreSendResponse) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *PreSendResponse) GetBusy() bool {
-	if x != nil {
-		return x.Busy
-	}
-	return false
-}
-
-func (x *PreSendResponse) GetFailed() bool {
-	if x != nil {
-		return x.Failed
-	}
-	return false
-}
-
-func (x *PreSendResponse) GetContents() []*Content {
-	if x != nil {
-		return x.Contents
-	}
-	return nil
-}
-
 type ShowCallbackRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -686,7 +1546,7 @@ type ShowCallbackRequest struct {
 
 func (x *ShowCallbackRequest) Reset() {
 	*x = ShowCallbackRequest{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -698,7 +1558,7 @@ func (x *ShowCallbackRequest) String() string {
 func (*ShowCallbackRequest) ProtoMessage() {}
 
 func (x *ShowCallbackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -711,7 +1571,7 @@ func (x *ShowCallbackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowCallbackRequest.ProtoReflect.Descriptor instead.
 func (*ShowCallbackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ShowCallbackRequest) GetConversationId() uint64 {
@@ -745,7 +1605,7 @@ type ShowCallbackResponse struct {
 
 func (x *ShowCallbackResponse) Reset() {
 	*x = ShowCallbackResponse{}
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +1617,7 @@ func (x *ShowCallbackResponse) String() string {
 func (*ShowCallbackResponse) ProtoMessage() {}
 
 func (x *ShowCallbackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +1630,7 @@ func (x *ShowCallbackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowCallbackResponse.ProtoReflect.Descriptor instead.
 func (*ShowCallbackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ShowCallbackResponse) GetMessage() *CallbackMessage {
@@ -791,36 +1651,105 @@ var File_actors_feature_platform_webhooks_webhooks_proto protoreflect.FileDescri
 
 const file_actors_feature_platform_webhooks_webhooks_proto_rawDesc = "" +
 	"\n" +
-	"/actors/feature/platform/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"O\n" +
+	"/actors/feature/platform/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"o\n" +
+	"\fWebhookEvent\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
+	"\ttimestamp\x18\x02 \x01(\tR\ttimestamp\x12-\n" +
+	"\x04data\x18\x03 \x01(\v2\x19.kith.v1.WebhookEventDataR\x04data\"\xdc\x01\n" +
+	"\x10WebhookEventData\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x17\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1f\n" +
+	"\vhidden_from\x18\x04 \x03(\tR\n" +
+	"hiddenFrom\x12'\n" +
+	"\x02in\x18\x05 \x01(\v2\x17.kith.v1.WebhookSettingR\x02in\x12$\n" +
+	"\x05event\x18\x06 \x01(\v2\x0e.kith.v1.EventR\x05event\"o\n" +
+	"\fMessageCheck\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
+	"\ttimestamp\x18\x02 \x01(\tR\ttimestamp\x12-\n" +
+	"\x04data\x18\x03 \x01(\v2\x19.kith.v1.MessageCheckDataR\x04data\"\xc7\x02\n" +
+	"\x10MessageCheckData\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x1c\n" +
+	"\auser_id\x18\x03 \x01(\tH\x00R\x06userId\x88\x01\x01\x12\x10\n" +
+	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
+	"\x06method\x18\x05 \x01(\tR\x06method\x12'\n" +
+	"\x02in\x18\x06 \x01(\v2\x17.kith.v1.WebhookSettingR\x02in\x12*\n" +
+	"\acontent\x18\a \x01(\v2\x10.kith.v1.ContentR\acontent\x12*\n" +
+	"\x05texts\x18\b \x03(\v2\x14.kith.v1.CheckedTextR\x05texts\x12\x1d\n" +
+	"\n" +
+	"server_key\x18\t \x01(\bR\tserverKeyB\n" +
+	"\n" +
+	"\b_user_id\"7\n" +
+	"\vCheckedText\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"r\n" +
+	"\x12MessageCheckResult\x12\x18\n" +
+	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12*\n" +
+	"\x05texts\x18\x03 \x03(\v2\x14.kith.v1.CheckedTextR\x05texts\"\x84\x01\n" +
+	"\x0eMessagesUnread\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\"\n" +
+	"\x04last\x18\x03 \x01(\v2\x0e.kith.v1.EventR\x04last:\r\x92\xb5\x18\t\b\xa0\v\x10\x02\x18\x02 \x01\"q\n" +
+	"\x0eUnreadReported\x12\x18\n" +
+	"\aordinal\x18\x01 \x01(\x04R\aordinal:E\x9a\xb5\x18A\b\xf0\v\x1a3to report your unread messages to the app only once0\x01@\x02J\x01\x02X\x01\")\n" +
+	"\x11FindUnreadRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x14\n" +
+	"\x12FindUnreadResponse\"\x82\x01\n" +
+	"\x13UnreadFilterRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12.\n" +
+	"\x04type\x18\x03 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\"H\n" +
+	"\x14UnreadFilterResponse\x12\x16\n" +
+	"\x06wanted\x18\x01 \x01(\bR\x06wanted\x12\x18\n" +
+	"\ablocked\x18\x02 \x03(\x04R\ablocked\">\n" +
+	"\x13ReportUnreadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x16\n" +
+	"\x14ReportUnreadResponse\"o\n" +
+	"\x11ShowUnreadRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x18\n" +
+	"\ablocked\x18\x03 \x03(\x04R\ablocked\"x\n" +
+	"\x12ShowUnreadResponse\x12/\n" +
+	"\x06unread\x18\x01 \x01(\v2\x17.kith.v1.MessagesUnreadR\x06unread\x121\n" +
+	"\asetting\x18\x02 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"O\n" +
 	"\x12ShowWebhookRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"-\n" +
 	"\x19ShowAccountWebhookRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\",\n" +
 	"\x18ShowReportWebhookRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xbc\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xe5\x01\n" +
 	"\x13ShowWebhookResponse\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12$\n" +
 	"\x05event\x18\x02 \x01(\v2\x0e.kith.v1.EventR\x05event\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vhidden_from\x18\x04 \x03(\tR\n" +
 	"hiddenFrom\x121\n" +
-	"\asetting\x18\x05 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"\xa2\x01\n" +
+	"\asetting\x18\x05 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\x12'\n" +
+	"\x0fconversation_id\x18\x06 \x01(\x04R\x0econversationId\"\xa2\x01\n" +
 	"\x0eWebhookSetting\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x1b\n" +
 	"\tparent_id\x18\x02 \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\x03 \x01(\x04R\x04post\x12/\n" +
-	"\areaders\x18\x04 \x01(\x0e2\x15.kith.v1.Readers.KindR\areaders\"\xc7\x01\n" +
+	"\areaders\x18\x04 \x01(\x0e2\x15.kith.v1.Readers.KindR\areaders\"\xd9\x02\n" +
 	"\x13CheckMessageRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x121\n" +
 	"\asetting\x18\x04 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\x12\x16\n" +
-	"\x06method\x18\x05 \x01(\tR\x06method\"\\\n" +
+	"\x06method\x18\x05 \x01(\tR\x06method\x12*\n" +
+	"\x05texts\x18\x06 \x03(\v2\x14.kith.v1.CheckedTextR\x05texts\x124\n" +
+	"\bcallback\x18\a \x01(\v2\x18.kith.v1.CallbackMessageR\bcallback\x12.\n" +
+	"\tforwarded\x18\b \x03(\v2\x10.kith.v1.ContentR\tforwarded\"\xba\x01\n" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04busy\x18\x03 \x01(\bR\x04busy\"\x9e\x02\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy\x12*\n" +
+	"\x05texts\x18\x04 \x03(\v2\x14.kith.v1.CheckedTextR\x05texts\x12\x18\n" +
+	"\ainvalid\x18\x05 \x01(\tR\ainvalid\x12\x16\n" +
+	"\x06failed\x18\x06 \x01(\bR\x06failed\"\x9e\x02\n" +
 	"\x0fCallbackMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -831,15 +1760,7 @@ const file_actors_feature_platform_webhooks_webhooks_proto_rawDesc = "" +
 	"\acontent\x18\a \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1f\n" +
 	"\vrevoked_seq\x18\b \x01(\x04R\n" +
 	"revokedSeq\x12\x1b\n" +
-	"\tparent_id\x18\t \x01(\x04R\bparentId\"F\n" +
-	"\x0ePreSendRequest\x124\n" +
-	"\bmessages\x18\x01 \x03(\v2\x18.kith.v1.CallbackMessageR\bmessages\"\x99\x01\n" +
-	"\x0fPreSendResponse\x12\x18\n" +
-	"\arefused\x18\x01 \x01(\bR\arefused\x12\x12\n" +
-	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
-	"\x04busy\x18\x03 \x01(\bR\x04busy\x12\x16\n" +
-	"\x06failed\x18\x04 \x01(\bR\x06failed\x12,\n" +
-	"\bcontents\x18\x05 \x03(\v2\x10.kith.v1.ContentR\bcontents\"p\n" +
+	"\tparent_id\x18\t \x01(\x04R\bparentId\"p\n" +
 	"\x13ShowCallbackRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1e\n" +
@@ -850,15 +1771,22 @@ const file_actors_feature_platform_webhooks_webhooks_proto_rawDesc = "" +
 	"\amessage\x18\x01 \x01(\v2\x18.kith.v1.CallbackMessageR\amessage\x12\x1e\n" +
 	"\n" +
 	"recipients\x18\x02 \x03(\tR\n" +
-	"recipients2\xba\x04\n" +
+	"recipients2\xe5\x06\n" +
 	"\bWebhooks\x12S\n" +
-	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12K\n" +
-	"\aPreSend\x12\x17.kith.v1.PreSendRequest\x1a\x18.kith.v1.PreSendResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12k\n" +
+	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12k\n" +
 	"\fShowCallback\x12\x1c.kith.v1.ShowCallbackRequest\x1a\x1d.kith.v1.ShowCallbackResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\x04Show\x12\x1b.kith.v1.ShowWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12^\n" +
 	"\vShowAccount\x12\".kith.v1.ShowAccountWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
 	"\n" +
-	"ShowReport\x12!.kith.v1.ShowReportWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x18Z\x16kith.example/actors/pbb\x06proto3"
+	"ShowReport\x12!.kith.v1.ShowReportWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\n" +
+	"FindUnread\x12\x1a.kith.v1.FindUnreadRequest\x1a\x1b.kith.v1.FindUnreadResponse\"\r\x8a\xb5\x18\t\b\x02(\x01@\x02\xa0\x01\x01\x12`\n" +
+	"\fUnreadFilter\x12\x1c.kith.v1.UnreadFilterRequest\x1a\x1d.kith.v1.UnreadFilterResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x02\x90\x02\x01\x12W\n" +
+	"\fReportUnread\x12\x1c.kith.v1.ReportUnreadRequest\x1a\x1d.kith.v1.ReportUnreadResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x02\x12e\n" +
+	"\n" +
+	"ShowUnread\x12\x1a.kith.v1.ShowUnreadRequest\x1a\x1b.kith.v1.ShowUnreadResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x02\x90\x02\x01B\x92\x02\xaa\xb6\x18\xf5\x01\n" +
+	"3to report your unread messages to the app only once\x1a\x8b\x01чтобы сообщать приложению о ваших непрочитанных сообщениях только один раз\"0用于仅向应用报告一次您的未读消息Z\x16kith.example/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_platform_webhooks_webhooks_proto_rawDescOnce sync.Once
@@ -872,54 +1800,88 @@ func file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP() []byte {
 	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescData
 }
 
-var file_actors_feature_platform_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_actors_feature_platform_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_actors_feature_platform_webhooks_webhooks_proto_goTypes = []any{
-	(*ShowWebhookRequest)(nil),        // 0: kith.v1.ShowWebhookRequest
-	(*ShowAccountWebhookRequest)(nil), // 1: kith.v1.ShowAccountWebhookRequest
-	(*ShowReportWebhookRequest)(nil),  // 2: kith.v1.ShowReportWebhookRequest
-	(*ShowWebhookResponse)(nil),       // 3: kith.v1.ShowWebhookResponse
-	(*WebhookSetting)(nil),            // 4: kith.v1.WebhookSetting
-	(*CheckMessageRequest)(nil),       // 5: kith.v1.CheckMessageRequest
-	(*CheckMessageResponse)(nil),      // 6: kith.v1.CheckMessageResponse
-	(*CallbackMessage)(nil),           // 7: kith.v1.CallbackMessage
-	(*PreSendRequest)(nil),            // 8: kith.v1.PreSendRequest
-	(*PreSendResponse)(nil),           // 9: kith.v1.PreSendResponse
-	(*ShowCallbackRequest)(nil),       // 10: kith.v1.ShowCallbackRequest
-	(*ShowCallbackResponse)(nil),      // 11: kith.v1.ShowCallbackResponse
-	(*Event)(nil),                     // 12: kith.v1.Event
-	(Conversation_Type)(0),            // 13: kith.v1.Conversation.Type
-	(Readers_Kind)(0),                 // 14: kith.v1.Readers.Kind
-	(*Content)(nil),                   // 15: kith.v1.Content
+	(*WebhookEvent)(nil),              // 0: kith.v1.WebhookEvent
+	(*WebhookEventData)(nil),          // 1: kith.v1.WebhookEventData
+	(*MessageCheck)(nil),              // 2: kith.v1.MessageCheck
+	(*MessageCheckData)(nil),          // 3: kith.v1.MessageCheckData
+	(*CheckedText)(nil),               // 4: kith.v1.CheckedText
+	(*MessageCheckResult)(nil),        // 5: kith.v1.MessageCheckResult
+	(*MessagesUnread)(nil),            // 6: kith.v1.MessagesUnread
+	(*UnreadReported)(nil),            // 7: kith.v1.UnreadReported
+	(*FindUnreadRequest)(nil),         // 8: kith.v1.FindUnreadRequest
+	(*FindUnreadResponse)(nil),        // 9: kith.v1.FindUnreadResponse
+	(*UnreadFilterRequest)(nil),       // 10: kith.v1.UnreadFilterRequest
+	(*UnreadFilterResponse)(nil),      // 11: kith.v1.UnreadFilterResponse
+	(*ReportUnreadRequest)(nil),       // 12: kith.v1.ReportUnreadRequest
+	(*ReportUnreadResponse)(nil),      // 13: kith.v1.ReportUnreadResponse
+	(*ShowUnreadRequest)(nil),         // 14: kith.v1.ShowUnreadRequest
+	(*ShowUnreadResponse)(nil),        // 15: kith.v1.ShowUnreadResponse
+	(*ShowWebhookRequest)(nil),        // 16: kith.v1.ShowWebhookRequest
+	(*ShowAccountWebhookRequest)(nil), // 17: kith.v1.ShowAccountWebhookRequest
+	(*ShowReportWebhookRequest)(nil),  // 18: kith.v1.ShowReportWebhookRequest
+	(*ShowWebhookResponse)(nil),       // 19: kith.v1.ShowWebhookResponse
+	(*WebhookSetting)(nil),            // 20: kith.v1.WebhookSetting
+	(*CheckMessageRequest)(nil),       // 21: kith.v1.CheckMessageRequest
+	(*CheckMessageResponse)(nil),      // 22: kith.v1.CheckMessageResponse
+	(*CallbackMessage)(nil),           // 23: kith.v1.CallbackMessage
+	(*ShowCallbackRequest)(nil),       // 24: kith.v1.ShowCallbackRequest
+	(*ShowCallbackResponse)(nil),      // 25: kith.v1.ShowCallbackResponse
+	(*Event)(nil),                     // 26: kith.v1.Event
+	(*Content)(nil),                   // 27: kith.v1.Content
+	(Conversation_Type)(0),            // 28: kith.v1.Conversation.Type
+	(Readers_Kind)(0),                 // 29: kith.v1.Readers.Kind
 }
 var file_actors_feature_platform_webhooks_webhooks_proto_depIdxs = []int32{
-	12, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
-	4,  // 1: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
-	13, // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
-	14, // 3: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
-	15, // 4: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
-	4,  // 5: kith.v1.CheckMessageRequest.setting:type_name -> kith.v1.WebhookSetting
-	13, // 6: kith.v1.CallbackMessage.type:type_name -> kith.v1.Conversation.Type
-	15, // 7: kith.v1.CallbackMessage.content:type_name -> kith.v1.Content
-	7,  // 8: kith.v1.PreSendRequest.messages:type_name -> kith.v1.CallbackMessage
-	15, // 9: kith.v1.PreSendResponse.contents:type_name -> kith.v1.Content
-	7,  // 10: kith.v1.ShowCallbackResponse.message:type_name -> kith.v1.CallbackMessage
-	5,  // 11: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
-	8,  // 12: kith.v1.Webhooks.PreSend:input_type -> kith.v1.PreSendRequest
-	10, // 13: kith.v1.Webhooks.ShowCallback:input_type -> kith.v1.ShowCallbackRequest
-	0,  // 14: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
-	1,  // 15: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
-	2,  // 16: kith.v1.Webhooks.ShowReport:input_type -> kith.v1.ShowReportWebhookRequest
-	6,  // 17: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
-	9,  // 18: kith.v1.Webhooks.PreSend:output_type -> kith.v1.PreSendResponse
-	11, // 19: kith.v1.Webhooks.ShowCallback:output_type -> kith.v1.ShowCallbackResponse
-	3,  // 20: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
-	3,  // 21: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
-	3,  // 22: kith.v1.Webhooks.ShowReport:output_type -> kith.v1.ShowWebhookResponse
-	17, // [17:23] is the sub-list for method output_type
-	11, // [11:17] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	1,  // 0: kith.v1.WebhookEvent.data:type_name -> kith.v1.WebhookEventData
+	20, // 1: kith.v1.WebhookEventData.in:type_name -> kith.v1.WebhookSetting
+	26, // 2: kith.v1.WebhookEventData.event:type_name -> kith.v1.Event
+	3,  // 3: kith.v1.MessageCheck.data:type_name -> kith.v1.MessageCheckData
+	20, // 4: kith.v1.MessageCheckData.in:type_name -> kith.v1.WebhookSetting
+	27, // 5: kith.v1.MessageCheckData.content:type_name -> kith.v1.Content
+	4,  // 6: kith.v1.MessageCheckData.texts:type_name -> kith.v1.CheckedText
+	4,  // 7: kith.v1.MessageCheckResult.texts:type_name -> kith.v1.CheckedText
+	26, // 8: kith.v1.MessagesUnread.last:type_name -> kith.v1.Event
+	28, // 9: kith.v1.UnreadFilterRequest.type:type_name -> kith.v1.Conversation.Type
+	6,  // 10: kith.v1.ShowUnreadResponse.unread:type_name -> kith.v1.MessagesUnread
+	20, // 11: kith.v1.ShowUnreadResponse.setting:type_name -> kith.v1.WebhookSetting
+	26, // 12: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
+	20, // 13: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
+	28, // 14: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
+	29, // 15: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
+	27, // 16: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
+	20, // 17: kith.v1.CheckMessageRequest.setting:type_name -> kith.v1.WebhookSetting
+	4,  // 18: kith.v1.CheckMessageRequest.texts:type_name -> kith.v1.CheckedText
+	23, // 19: kith.v1.CheckMessageRequest.callback:type_name -> kith.v1.CallbackMessage
+	27, // 20: kith.v1.CheckMessageRequest.forwarded:type_name -> kith.v1.Content
+	4,  // 21: kith.v1.CheckMessageResponse.texts:type_name -> kith.v1.CheckedText
+	28, // 22: kith.v1.CallbackMessage.type:type_name -> kith.v1.Conversation.Type
+	27, // 23: kith.v1.CallbackMessage.content:type_name -> kith.v1.Content
+	23, // 24: kith.v1.ShowCallbackResponse.message:type_name -> kith.v1.CallbackMessage
+	21, // 25: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
+	24, // 26: kith.v1.Webhooks.ShowCallback:input_type -> kith.v1.ShowCallbackRequest
+	16, // 27: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
+	17, // 28: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
+	18, // 29: kith.v1.Webhooks.ShowReport:input_type -> kith.v1.ShowReportWebhookRequest
+	8,  // 30: kith.v1.Webhooks.FindUnread:input_type -> kith.v1.FindUnreadRequest
+	10, // 31: kith.v1.Webhooks.UnreadFilter:input_type -> kith.v1.UnreadFilterRequest
+	12, // 32: kith.v1.Webhooks.ReportUnread:input_type -> kith.v1.ReportUnreadRequest
+	14, // 33: kith.v1.Webhooks.ShowUnread:input_type -> kith.v1.ShowUnreadRequest
+	22, // 34: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
+	25, // 35: kith.v1.Webhooks.ShowCallback:output_type -> kith.v1.ShowCallbackResponse
+	19, // 36: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
+	19, // 37: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
+	19, // 38: kith.v1.Webhooks.ShowReport:output_type -> kith.v1.ShowWebhookResponse
+	9,  // 39: kith.v1.Webhooks.FindUnread:output_type -> kith.v1.FindUnreadResponse
+	11, // 40: kith.v1.Webhooks.UnreadFilter:output_type -> kith.v1.UnreadFilterResponse
+	13, // 41: kith.v1.Webhooks.ReportUnread:output_type -> kith.v1.ReportUnreadResponse
+	15, // 42: kith.v1.Webhooks.ShowUnread:output_type -> kith.v1.ShowUnreadResponse
+	34, // [34:43] is the sub-list for method output_type
+	25, // [25:34] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_platform_webhooks_webhooks_proto_init() }
@@ -931,13 +1893,14 @@ func file_actors_feature_platform_webhooks_webhooks_proto_init() {
 	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
+	file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_platform_webhooks_webhooks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kith.example/actors/conversation"
+	"kith.example/actors/feature/platform/webhooks"
 	"kith.example/internal/legal/processors"
 	"kith.example/internal/outbound"
 )
@@ -13,12 +14,14 @@ import (
 // callback, because a server with a region needs the label first.
 const callbacksProcessor = "callbacks"
 
-func (t *Tenant) enablePreSend() {
+// ApplyChecks sets the policy keys that follow from the tenant's webhook and callbacks.
+func (t *Tenant) ApplyChecks() {
+	checked, required := t.Webhook.Checks()
 	for _, c := range t.Callbacks {
-		if c.Kind == outbound.PreSend {
-			conversation.PreSendEnabled.Set(&t.Policy, true)
-		}
+		checked = checked || c.Kind == outbound.PreSend
 	}
+	conversation.CheckEnabled.Set(&t.Policy, checked)
+	webhooks.CheckRequired.Set(&t.Policy, required)
 }
 
 func (t *Tenant) checkCallbacks(k *checker, key string) {

@@ -11,10 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith.example/actors/conversation"
 	_ "kith.example/actors/feature" // Features declare the keys of policies.
 	"kith.example/actors/feature/messaging/files"
-	"kith.example/actors/feature/platform/webhooks"
 	"kith.example/actors/policy"
 	"kith.example/actors/user"
 )
@@ -132,10 +130,7 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 		}
 		d.section(reflect.ValueOf(&t).Elem(), tree[name], at)
 		d.hidePublicPages(&t, settings)
-		checked, required := t.Webhook.Checks()
-		conversation.CheckEnabled.Set(&t.Policy, checked)
-		webhooks.CheckRequired.Set(&t.Policy, required)
-		t.enablePreSend()
+		t.ApplyChecks()
 		files.Scanned.Set(&t.Policy, t.Scanner.URL != "")
 		tenants[name] = t
 	}

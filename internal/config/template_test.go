@@ -93,6 +93,13 @@ func template(t *testing.T) string {
 #     [plans.free]
 #     policy.tenant_users = 100
 #
+# To add a callback in Easemob's format (see /docs/easemob#add-a-callback):
+#
+#     [tenants.demo.callbacks.1]
+#     kind = "pre"
+#     url = "https://acme.example/check"
+#     secret = "whsec_…"
+#
 # To keep the encryption key off the data disk (see /docs/backups#encryption-at-rest):
 #
 #     [encryption.holders.main]

@@ -30,10 +30,9 @@ type Webhook struct {
 	// address. Anyone who controls the URL can then send requests into the server's internal network.
 	// Default: false.
 	InsecurePrivateAddresses bool `toml:"insecure_private_addresses"`
-	// Check enables a "message.check" request before each message is accepted. The endpoint rejects a
-	// message by returning {"refused": true, "reason": "…"} or status 400, 403, 413 or 422. The value,
-	// "accept" or "refuse", decides what happens to the message after any other error or a 1-second
-	// timeout. Changing it requires a restart. Default: none; messages are not checked.
+	// Check enables a "message.check" request, with which the endpoint accepts, refuses or rewrites each
+	// message, name and other shared text (see /docs/backend#check-messages). The value, "accept" or "refuse",
+	// decides what happens to the text after an error or a 1-second timeout. Default: none; nothing is checked.
 	Check string `toml:"check"`
 }
 

@@ -65,8 +65,6 @@ func (discardConsumer) Answer(q *entity.PendingAsk, done func()) {
 	switch q.Req.(type) {
 	case *pb.CheckMessageRequest:
 		q.Answer(&pb.CheckMessageResponse{}, nil)
-	case *pb.PreSendRequest:
-		q.Answer(&pb.PreSendResponse{}, nil)
 	default:
 		q.Answer(nil, errRehearsalIsolated)
 	}

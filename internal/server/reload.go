@@ -165,10 +165,8 @@ func reloadable(old, new config.Config, key []string) bool {
 	was := old.Tenants[key[1]]
 	is := new.Tenants[key[1]]
 	switch key[2] {
-	case "keys", "audience", "sign_in", "processors":
+	case "keys", "audience", "sign_in", "processors", "webhook", "callbacks":
 		return true
-	case "webhook":
-		return was.Webhook.Check == is.Webhook.Check
 	case "policy":
 		return was.Profile != is.Profile || was.Plan != is.Plan // Report such a change once, not for each policy key.
 	}

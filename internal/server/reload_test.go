@@ -18,6 +18,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"kith.example/actors/conversation"
 	"kith.example/gateway/client"
 	"kith.example/internal/config"
 )
@@ -287,7 +288,7 @@ func TestReload_PartialConfigKeepsKeys(t *testing.T) {
 	}
 }
 
-// A webhook can be added and removed while the server runs, unless it checks messages.
+// A webhook can be added and removed while the server runs, and so can its check and callbacks.
 func TestReload_AddsAndRemovesWebhooks(t *testing.T) {
 	const (
 		none = "[tenants.acme]\nprofile = \"bench\"\n"
@@ -296,18 +297,22 @@ func TestReload_AddsAndRemovesWebhooks(t *testing.T) {
 	n, log, file := reloadableNode(t, none)
 	number, _ := n.Host.Tenant("acme")
 	for _, c := range []struct {
-		cfg, says string
-		wants     bool
+		cfg, says     string
+		wants, checks bool
 	}{
-		{none + hook, `msg="webhook changed" tenant=acme`, true},
-		{none + hook + "check = \"refuse\"\n", "setting=tenants.acme.webhook.check", true},
-		{none, `msg="webhook removed; events are no longer sent" tenant=acme`, false},
+		{none + hook, `msg="webhook changed" tenant=acme`, true, false},
+		{none + hook + "check = \"refuse\"\n", `msg="webhook changed" tenant=acme`, true, true},
+		{none, `msg="webhook removed; events are no longer sent" tenant=acme`, false, false},
+		{none + strings.Replace(hook, "webhook", "callbacks.1", 1) + "kind = \"pre\"\n", `msg="callbacks changed" tenant=acme`, false, true},
 	} {
 		must(t, os.WriteFile(file, []byte(c.cfg), 0o600))
 		n.Reload()
 		log.await(t, c.says)
 		if got := n.Webhooks.Wants(number); got != c.wants {
 			t.Errorf("after %q, events are wanted: %v", c.says, got)
+		}
+		if got := conversation.CheckEnabled.Of(n.Tenants.Policy(number)); got != c.checks || len(*n.restartDue.Load()) > 0 {
+			t.Errorf("after %q, messages are checked: %v, and %q need a restart", c.says, got, *n.restartDue.Load())
 		}
 	}
 }

@@ -2,6 +2,7 @@ package tenantconf
 
 import (
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -41,7 +42,7 @@ func (l *Loader) awaitKeys(cfg config.Config) (changing map[string]bool) {
 	return changing
 }
 
-// Reload applies the configured tenants' keys, webhooks and sign-in settings in one atomic step.
+// Reload applies the configured tenants' keys, webhooks, callbacks and sign-in settings in one atomic step.
 func (l *Loader) Reload(cfg config.Config) {
 	changing := l.awaitKeys(cfg)
 	before := l.Tenants.Configured()
@@ -73,6 +74,9 @@ func (l *Loader) Reload(cfg config.Config) {
 		} else if is.Tokens != was.Tokens {
 			same++
 		}
+		if !maps.Equal(is.Callbacks, was.Callbacks) {
+			l.Log.Info("callbacks changed", "tenant", t.Name)
+		}
 		switch {
 		case is.Webhook == was.Webhook:
 		case is.Webhook.Set():
@@ -86,15 +90,14 @@ func (l *Loader) Reload(cfg config.Config) {
 	}
 }
 
-// reloadSettings copies the webhook and sign-in settings to an unpublished tenant. It skips a webhook whose
-// check setting changed, because that setting is part of the policy and requires a restart.
+// reloadSettings copies the webhook, callback and sign-in settings to an unpublished tenant.
 func (l *Loader) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoIPCache) {
 	s := Of(t)
 	next := *s.Tenant
-	if read.Webhook.Check == s.Webhook.Check {
-		next.Webhook = read.Webhook
-		next.Processors = read.Processors
-	}
+	next.Webhook = read.Webhook
+	next.Callbacks = read.Callbacks
+	next.Processors = read.Processors
+	next.ApplyChecks()
 	geoIP, err := geoIPs.read(read.SignIn)
 	if err == nil {
 		next.SignIn = read.SignIn
@@ -107,6 +110,9 @@ func (l *Loader) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs ge
 	if err := l.checkReloadedRegion(t, next); err != nil {
 		l.NotReloaded("failed to reload data processors", "tenant", t.Name, "error", err)
 	} else if !reflect.DeepEqual(&next, s.Tenant) { // A copy takes several KiB per tenant.
+		if !maps.Equal(next.Policy.Overrides(), t.Policy.Overrides()) {
+			t.Policy = &next.Policy
+		}
 		s.Tenant = &next
 	}
 	l.setSignIn(t, geoIP)

@@ -15,6 +15,7 @@ import (
 
 	"kith.example/gateway/adminapi"
 	"kith.example/gateway/client"
+	"kith.example/internal/outbound"
 	"kith.example/internal/server/servertest"
 )
 
@@ -126,6 +127,26 @@ func TestCallbacks_PreSend(t *testing.T) {
 	a.native("bob", "Messages.History", `{"conversation_id":`+chat+`}`).Want(t, 200, "**** it").Want(t, 200, "by REST").WantNot(t, "darn")
 	a.callbacks().want(200, `{"callbacks":[{"deliveries":[{"result":"failed"},{"result":"refused"},{"result":"rewritten"},{"result":"accepted"}]}]}`).
 		WantNot(t, "darn", pre.secret)
+}
+
+func TestCallbacks_FollowTheWebhooksCheck(t *testing.T) {
+	t.Parallel()
+	a, chat, send := newCallbackApp(t)
+	hook := newCallbackServer(t, `{"texts":[{"field":"content.text.text","text":"by the webhook"}]}`)
+	a.admin("tenants/set", adminapi.SetTenantRequest{Tenant: a.name, Settings: map[string]string{
+		"webhook.url": hook.url, "webhook.secret": outbound.NewSecret(), "webhook.check": "refuse",
+		"webhook.insecure_http": "true", "webhook.insecure_private_addresses": "true",
+	}})
+	pre := a.addCallback(`{"valid":true,"payload":{"ext":{"by":"the callback"}}}`, adminapi.AddCallbackRequest{Kind: "pre", TimeoutMs: 3000})
+	seq := send("darn").want(200, `{"rewritten":true}`).get("seq")
+	pre.next(`{"payload":{"bodies":[{"msg":"by the webhook"}]}}`)
+	a.native("bob", "Messages.History", `{"conversation_id":`+chat+`}`).Want(t, 200, "by the webhook").Want(t, 200, "the callback").WantNot(t, "darn")
+
+	a.admin("tenants/set", adminapi.SetTenantRequest{Tenant: a.name, Settings: map[string]string{"webhook.check": ""}})
+	pre.answer.Store(`{"valid":true,"payload":{"bodies":[{"type":"txt","msg":"a new copy"}]}}`)
+	bob := a.withToken(a.rest("POST token", `{"grant_type":"inherit","username":"bob"}`).get("access_token"))
+	bob.native("", "Messages.Forward", `{"request_id":"f","conversation_id":`+chat+`,"to_conversation_id":`+chat+`,"seqs":[`+seq+`]}`).want(200, "")
+	a.native("ann", "Messages.History", `{"conversation_id":`+chat+`}`).Want(t, 200, "a new copy")
 }
 
 func TestCallbacks_HangingEndpoint(t *testing.T) {

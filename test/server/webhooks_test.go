@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"kith.example/actors/entity"
+	"kith.example/actors/pb"
+	"kith.example/internal/config"
 	"kith.example/internal/server/servertest"
 )
 
@@ -121,4 +124,75 @@ func TestWebhooks_OutageDoesNotDelayScheduledMessage(t *testing.T) {
 			t.Fatal("the message waits for the webhook, and all work of its conversation behind it")
 		}
 	}
+}
+
+// newMaskingEndpoint returns the URL of a webhook that replaces a phone number with mask, as the guide does.
+func newMaskingEndpoint(t *testing.T, mask string) string {
+	up := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var check struct {
+			Data struct {
+				ServerKey bool `json:"server_key"`
+				Texts     []map[string]string
+			}
+		}
+		if json.NewDecoder(r.Body).Decode(&check) != nil || check.Data.ServerKey {
+			return
+		}
+		for _, text := range check.Data.Texts {
+			text["text"] = strings.ReplaceAll(text["text"], "+44 7700 900123", mask)
+		}
+		_ = json.NewEncoder(w).Encode(map[string]any{"texts": check.Data.Texts}) // A lost response fails the call.
+	}))
+	t.Cleanup(up.Close)
+	return up.URL
+}
+
+func TestWebhooks_ReloadedCheckMasksUsersText(t *testing.T) {
+	t.Parallel()
+	settings := newWebhookEndpoint(t).settings
+	s := startServer(t, t.TempDir(), settings...)
+	id := s.OpenDirect(t)
+	const number = "my number +44 7700 900123"
+	for _, mask := range []string{"[hidden]", "[masked]"} {
+		next := servertest.Config(t, s.Dir, append(settings[1:], "tenants.demo.webhook.check=refuse", "tenants.demo.webhook.url="+newMaskingEndpoint(t, mask))...)
+		s.Reread = func() (config.Config, error) { return next, nil }
+		s.Reload()
+		if seq := s.SendText(t, "ann", id, number); s.History(t, id)[seq] != "my number "+mask {
+			t.Errorf("bob reads %q, want %s", s.History(t, id)[seq], mask)
+		}
+	}
+	s.MustCall(t, "ann", "Messages.Send",
+		fmt.Sprintf(`{"conversation_id":%s,"content":{"image":{"media":{"ref":"photo"},"caption":%q}}}`, id, number), new(json.RawMessage))
+	s.MustCall(t, "ann", "Profiles.Change", `{"last_name":"+44 7700 900123"}`, new(json.RawMessage))
+	for method, request := range map[string]string{
+		"Messages.History": fmt.Sprintf(`{"conversation_id":%s,"limit":1}`, id),
+		"People.Get":       `{"user_ids":["ann"]}`,
+	} {
+		reply, err := s.Call("bob", method, request)
+		must(t, err)
+		wantContains(t, method, reply, "[masked]", "!900123")
+	}
+	chat, err := id.Int64()
+	must(t, err)
+	reply, err := s.CallAs(entity.KeyCaller(s.Tenants.Named("demo").Number, "shop", "ann"), "Messages.Send",
+		&pb.SendRequest{ConversationId: uint64(chat), Content: pb.TextContent(number)})
+	must(t, err)
+	if reply.(*pb.SendResponse).Rewritten {
+		t.Error("the webhook was not told that a server key sent the message")
+	}
+}
+
+func TestWebhooks_UnreadSurvivesRestart(t *testing.T) {
+	t.Parallel()
+	h := newWebhookEndpoint(t)
+	settings := append(h.settings, "tenants.demo.policy.unread_webhook_delay=15m")
+	s := startServer(t, t.TempDir(), settings...)
+	id := s.OpenDirect(t)
+	s.SendText(t, "ann", id, "one")
+	s.SendText(t, "ann", id, "two")
+	s.Close(t)
+	startServerLater(t, s.Dir, 16*time.Minute, settings...)
+	wantContains(t, "the event", h.await(t, `"messages.unread"`),
+		fmt.Sprintf(`"data":{"tenant":"demo","conversation_id":%s,"user_id":"bob","in":{"type":"DIRECT"},"event":{"type":"MessagesUnread"`, id),
+		`"unread":2,"last":{"type":"MessageSent"`, `"by":"ann","body":{"content":{"text":{"text":"two"}}}`)
 }

@@ -138,7 +138,7 @@ type Server struct {
 	limited         limitedUsers
 	tells           []*entity.Tell // not delivered yet
 	answers         entity.Answers // replies to the queries of the current step
-	externalReplies map[*entity.Method]proto.Message
+	externalReplies map[*entity.Method]func(req proto.Message) proto.Message
 
 	now    time.Time
 	policy *policy.Policy
@@ -190,7 +190,7 @@ func NewServer(reg *entity.Registry) *Server {
 	}
 	s := &Server{
 		reg: reg, memories: map[entity.Ref]*entity.Memory{}, limited: limitedUsers{},
-		externalReplies: map[*entity.Method]proto.Message{},
+		externalReplies: map[*entity.Method]func(proto.Message) proto.Message{},
 		now:             scriptEpoch,
 		policy:          &pol,
 		tenant:          1,
@@ -254,8 +254,9 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		if m == nil {
 			return "", fmt.Errorf("unknown method %s", d.CmdArgs[0].Key)
 		}
-		s.externalReplies[m] = m.NewReply()
-		err = s.parse(d, s.externalReplies[m])
+		reply := m.NewReply()
+		s.SetExternalReply(m.Name, reply)
+		err = s.parse(d, reply)
 	default:
 		err = s.call(d)
 	}
@@ -287,7 +288,12 @@ func (s *Server) RerunTimers() (err error) {
 
 // SetExternalReply sets the reply that an external service returns for a method.
 func (s *Server) SetExternalReply(method string, reply proto.Message) {
-	s.externalReplies[s.reg.ByName(method)] = reply
+	s.SetExternalHandler(method, func(proto.Message) proto.Message { return reply })
+}
+
+// SetExternalHandler is like SetExternalReply for a reply that depends on the request.
+func (s *Server) SetExternalHandler(method string, handle func(req proto.Message) proto.Message) {
+	s.externalReplies[s.reg.ByName(method)] = handle
 }
 
 // fireTimers runs the timers that are due, in the order of their times. It does not print the
@@ -597,8 +603,8 @@ func (s *Server) reserve(q *entity.PendingAsk) error {
 func (s *Server) answer(st *store, questions []*entity.PendingAsk) entity.Outcome {
 	var inside []*entity.PendingAsk
 	for _, q := range questions {
-		if reply := s.externalReplies[q.Method]; reply != nil {
-			q.Answer(reply, nil)
+		if handle := s.externalReplies[q.Method]; handle != nil {
+			q.Answer(handle(q.Req), nil)
 		} else if q.To.IsExternal() {
 			q.Answer(nil, entity.ErrServerOverloaded)
 		} else {

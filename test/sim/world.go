@@ -90,6 +90,7 @@ func tenants() map[string]*policy.Policy {
 	policy.KeyOf("security_emails").Set(all["east"], true)
 	policy.KeyOf("member_directory").Set(all["east"], true)
 	policy.KeyOf("spam_auto_limit").Set(all["east"], true)
+	policy.KeyOf("unread_webhook_delay").Set(all["east"], time.Minute)
 	policy.KeyOf("tenant_groups").Set(all["west"], 1000) // Exercises reservations, and is never reached.
 	policy.KeyOf("checked").Set(all["west"], true)
 	policy.KeyOf("scanned").Set(all["west"], true)

@@ -95,6 +95,9 @@ func isOfCallback(id string) func(*pb.TenantSetting) bool {
 
 // changeCallbacks edits a tenant's row, and starts over if another command changed it in the meantime.
 func (a *Admin) changeCallbacks(operator, tenant, action string, edit func(*pb.StoredTenant) error) error {
+	if _, configured := a.Config.Tenants[tenant]; configured {
+		return errCallbacksAreConfigured.With(tenant, "[tenants."+tenant+".callbacks.1]")
+	}
 	for attempt := range maxRegistryAttempts {
 		row, err := a.tenantRow(tenant)
 		if err == nil {

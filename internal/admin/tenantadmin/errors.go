@@ -6,6 +6,8 @@ import "kith.example/actors/entity"
 var (
 	errTenantIsConfigured = entity.DefineError(entity.Conflict, "tenant_is_configured",
 		"the tenant {tenant} already exists in the configuration file, and can only be changed there")
+	errCallbacksAreConfigured = entity.DefineError(entity.Conflict, "callbacks_are_configured",
+		"the tenant {tenant} is in the configuration file; set kind, url and secret in its section {section}, and send SIGHUP")
 	errTenantWasConfigured = entity.DefineError(entity.Conflict, "tenant_was_configured",
 		"the name {tenant} belongs to a tenant from an earlier configuration or another node's configuration; choose another name")
 	errTenantHasNoSecret = entity.DefineError(entity.Unknown, "tenant_has_no_secret",

@@ -73,9 +73,9 @@ var (
 
 	Webhook = declare("The operator's app", "Receives activity from all chats.",
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
-	Checker = declare("Message screening", "Checks messages and other shared text before delivery and can reject them.",
-		key{"content", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where},
-		key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
+	Checker = declare("Message screening", "Checks messages and other shared text before delivery and can change or reject them.",
+		key{"content", draft}, key{"texts", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where},
+		key{"seq", where}, key{"in", where}, key{"tenant", impersonal}, key{"server_key", impersonal})
 	// Callback covers both kinds of callbacks, which send the same fields.
 	Callback = declare(Webhook.title, Webhook.purpose,
 		key{"payload", text}, key{"from", account}, key{"to", account}, key{"eventType", events}, key{"timestamp", events},
@@ -121,7 +121,7 @@ var (
 	Push = declare("App notifications", "Delivers notifications to your phone, if you turn them on.",
 		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"user_id", notification}, key{"badge", unread},
 		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal},
-		key{"call_id", call}, key{"video", call}, key{"expires_at", call}, key{"language", notification})
+		key{"call_id", call}, key{"video", call}, key{"expires_at", call}, key{"language", notification}, key{"data", notification})
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
 

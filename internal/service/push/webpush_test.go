@@ -150,9 +150,23 @@ func TestWebPush_FitsFourKilobytes(t *testing.T) {
 	fx.call("ann", &pb.ChangeGroupRequest{ConversationId: id, Name: &long})
 	fx.call("ann", &pb.ChangeProfileRequest{FirstName: &long, LastName: &long})
 	fx.say(id, strings.Repeat("<", 4000))
-	r := s.next().reply(http.StatusCreated, "")
+	wantFourKilobytes(t, s.next().reply(http.StatusCreated, ""), nil)
+	for _, c := range []struct{ text, value string }{{"<", strings.Repeat("a", 1000)}, {`"`, strings.Repeat(`"`, 500)}, {"😀", strings.Repeat("<", 166)}} {
+		data := []*pb.PushData{{Key: "k", Value: c.value}}
+		push := &pb.PushContent{Title: strings.Repeat(c.text, 100), Body: strings.Repeat(c.text, 500), Data: data}
+		fx.call("ann/key shop", &pb.SendRequest{ConversationId: id, Content: pb.TextContent("hi"), Push: push})
+		wantFourKilobytes(t, s.next().reply(http.StatusCreated, ""), data)
+	}
+}
+
+// wantFourKilobytes checks that the notification in a Web Push request has the given data, and fits every provider.
+func wantFourKilobytes(t *testing.T, r *request, data []*pb.PushData) {
+	t.Helper()
 	p := &payload{ComposePushResponse: &pb.ComposePushResponse{}, text: r.decrypt(t), counted: true}
 	must(t, json.Unmarshal(p.text, &p.Notification))
+	if got := p.Notification.Data; len(got) != len(data) || len(got) > 0 && got[0].Value != data[0].Value {
+		t.Errorf("data = %v, want %v", got, data)
+	}
 	forFCM, err := jsonv2.Marshal(string(p.text))
 	must(t, err)
 	forAPNs, err := json.Marshal(apnsPayload(p))

@@ -2,8 +2,8 @@ package webhooks
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -61,7 +61,7 @@ func (w *Worker) attempt(tq *tenantQueue, e *endpoint, event entity.JournalEntry
 	if event.Ref.Kind == pb.Kind_CONVERSATION {
 		a.ConversationID = event.Ref.ID
 	}
-	body, err := envelope(e.tenant, a.ConversationID, shown)
+	body, err := envelope(e.tenant, cmp.Or(a.ConversationID, shown.ConversationId), shown)
 	if err != nil {
 		return unreadable, err
 	}
@@ -100,56 +100,22 @@ func messageID(of uint64, e *pb.Event) string {
 	return fmt.Sprintf("msg_%d_%d_%s", of, e.Seq, strconv.FormatInt(e.At, 36))
 }
 
-// message is the body of a delivery.
-type message struct {
-	Type      string      `json:"type"`
-	Timestamp time.Time   `json:"timestamp"` // when the event happened
-	Data      messageData `json:"data"`
-}
-
-type messageData struct {
-	Tenant         string          `json:"tenant"`
-	ConversationID uint64          `json:"conversation_id,omitempty"`
-	UserID         string          `json:"user_id,omitempty"` // replaces ConversationID for account events
-	HiddenFrom     []string        `json:"hidden_from,omitempty"`
-	In             *messageContext `json:"in,omitempty"`
-	Event          json.RawMessage `json:"event"` // in the same format that clients receive
-}
-
-// messageContext describes where a message is posted and who can read it.
-type messageContext struct {
-	Type     string `json:"type"`
-	ParentID uint64 `json:"parent_id,omitempty"`
-	Post     uint64 `json:"post,omitempty"`
-	Readers  string `json:"readers,omitempty"`
-}
-
-func contextOf(s *pb.WebhookSetting) *messageContext {
-	if s == nil {
-		return nil
-	}
-	out := &messageContext{Type: s.Type.String(), ParentID: s.ParentId, Post: s.Post}
-	if s.Readers != 0 {
-		out.Readers = s.Readers.String()
-	}
-	return out
-}
-
+// envelope returns the body of a delivery.
 func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse) ([]byte, error) {
-	event, err := wire.AppendJSON(nil, shown.Event)
-	if err != nil {
-		return nil, fmt.Errorf("encode the event: %w", err)
+	data := &pb.WebhookEventData{
+		Tenant: tenant, ConversationId: conversation, UserId: shown.UserId, HiddenFrom: shown.HiddenFrom, In: shown.Setting, Event: shown.Event,
 	}
-	leaves := messageData{tenant, conversation, shown.UserId, shown.HiddenFrom, contextOf(shown.Setting), event}
-	if err := processors.Webhook.Admit(leaves); err != nil {
+	if err := processors.Webhook.Admit(data); err != nil {
 		return nil, err
 	}
-	body, err := json.Marshal(message{shown.Type, time.UnixMilli(shown.Event.At).UTC(), leaves})
+	body, err := wire.AppendJSON(nil, &pb.WebhookEvent{Type: shown.Type, Timestamp: timestamp(time.UnixMilli(shown.Event.At)), Data: data})
 	if err != nil {
 		return nil, fmt.Errorf("encode the delivery: %w", err)
 	}
 	return body, nil
 }
+
+func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 // post signs and sends one request, and copies the response body to answer.
 func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.Writer) (how outcome, status int, err error) {
@@ -169,7 +135,11 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 	}
 	// Only the status determines the outcome. An error while reading or closing the body just prevents
 	// reuse of the connection.
-	_, _ = io.CopyN(answer, resp.Body, outbound.MaxResponseBytes)
+	if verdict, ok := answer.(*checkAnswer); ok {
+		verdict.read(resp.Body)
+	} else {
+		_, _ = io.CopyN(answer, resp.Body, outbound.MaxResponseBytes)
+	}
 	_ = resp.Body.Close()
 	how, err = classifyStatus(resp.StatusCode)
 	return how, resp.StatusCode, err

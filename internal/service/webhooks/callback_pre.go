@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -16,49 +17,49 @@ import (
 	"kith.example/internal/outbound"
 )
 
-// preSendTimeout limits all pre-send requests of one command. It is shorter than the host's timeout for
-// asks, so that on_failure decides what happens when an endpoint hangs.
-const preSendTimeout = 2800 * time.Millisecond
-
-// preSend runs a tenant's pre-send callbacks in order. Each one sees the changes of the previous ones.
-func (w *Worker) preSend(t entity.Tenant, req *pb.PreSendRequest) *pb.PreSendResponse {
-	ctx, cancel := context.WithTimeout(w.group.GraceContext(), preSendTimeout)
-	defer cancel()
-	messages := proto.CloneOf(req).Messages
-	rewritten := false
+// askCallbacks translates a check for a tenant's pre-send callbacks, and their responses into one verdict. They run in
+// order, and each sees the earlier replacements.
+func (w *Worker) askCallbacks(ctx context.Context, t entity.Tenant, req *pb.CheckMessageRequest, replaced []*pb.CheckedText) *pb.CheckMessageResponse {
+	contents := req.Forwarded
+	if contents == nil {
+		contents = []*pb.Content{req.Content}
+	}
 	for _, id := range outbound.CallbackIDs {
 		w.mu.Lock()
 		tq := w.callbackQueue(t, id)
 		e := tq.endpoint
+		isServing := w.node != nil
 		w.mu.Unlock()
 		if e == nil || e.rule.Kind != outbound.PreSend {
 			continue
 		}
-		for i, m := range messages {
+		if !isServing || w.group.GraceContext().Err() != nil {
+			return &pb.CheckMessageResponse{Busy: true}
+		}
+		for i, content := range contents {
+			prefix := "content."
+			if req.Forwarded != nil {
+				prefix = fmt.Sprintf("messages[%d].", i)
+			}
+			m := proto.CloneOf(req.Callback)
+			m.Content = withReplacements(content, prefix, replaced)
 			v, err := w.askCallback(ctx, tq, e, m)
 			// A long batch must not bypass a working endpoint by using up the time.
 			if err != nil && (e.rule.Required() || i > 0 && ctx.Err() != nil) {
-				return &pb.PreSendResponse{Failed: true}
+				return &pb.CheckMessageResponse{Failed: true}
 			}
 			if errors.Is(err, errCallbackDown) {
 				break
 			}
 			if v.refused {
-				return &pb.PreSendResponse{Refused: true, Code: v.code}
+				return &pb.CheckMessageResponse{Refused: true, Reason: v.code}
 			}
-			if v.content != nil {
-				m.Content = v.content
-				rewritten = true
+			for _, text := range v.texts {
+				replaced = append(replaced, &pb.CheckedText{Field: prefix + text.Field, Text: text.Text})
 			}
 		}
 	}
-	resp := &pb.PreSendResponse{Busy: w.group.GraceContext().Err() != nil}
-	if rewritten {
-		for _, m := range messages {
-			resp.Contents = append(resp.Contents, m.Content)
-		}
-	}
-	return resp
+	return &pb.CheckMessageResponse{Texts: replaced, Busy: w.group.GraceContext().Err() != nil}
 }
 
 // errCallbackDown means that the rest of a batch should not wait for the endpoint.
@@ -73,10 +74,10 @@ func (w *Worker) askCallback(ctx context.Context, tq *tenantQueue, e *endpoint, 
 	b.CallID = b.AppKey + "_" + rand.Text()
 	b.Timestamp = e.now().UnixMilli()
 	a := Attempt{At: time.Now(), Type: "pre_send", MessageID: b.MessageID}
-	var answer bytes.Buffer
+	var answer checkAnswer
 	var how outcome
 	if how, a.Status, err = e.postCallback(ctx, b, &answer); err == nil {
-		if v, err = parseCallbackVerdict(answer.Bytes(), m.Content, b.Payload); err != nil {
+		if v, err = parseCallbackVerdict(&answer, m.Content, b.Payload); err != nil {
 			how = serverError
 		}
 	}
@@ -95,7 +96,7 @@ func (w *Worker) askCallback(ctx context.Context, tq *tenantQueue, e *endpoint, 
 type callbackVerdict struct {
 	refused bool
 	code    string
-	content *pb.Content // nil unless the message was rewritten
+	texts   []*pb.CheckedText // replacements, with paths within the content
 	// unusable is why a rewrite could not be applied. The message is then refused, whatever on_failure says.
 	unusable error
 }
@@ -104,7 +105,7 @@ func (v callbackVerdict) result() string {
 	switch {
 	case v.refused:
 		return "refused"
-	case v.content != nil:
+	case v.texts != nil:
 		return "rewritten"
 	}
 	return "accepted"
@@ -112,13 +113,17 @@ func (v callbackVerdict) result() string {
 
 // parseCallbackVerdict parses {"valid", "code", "payload"}. A refusal holds even if the other fields are
 // malformed. sent is the payload that the endpoint received for original.
-func parseCallbackVerdict(answer []byte, original *pb.Content, sent any) (v callbackVerdict, err error) {
+func parseCallbackVerdict(answer *checkAnswer, original *pb.Content, sent any) (v callbackVerdict, err error) {
 	var said struct {
 		Valid         *bool
 		Code, Payload json.RawMessage
 	}
-	switch {
-	case json.Unmarshal(answer, &said) != nil || said.Valid == nil:
+	switch isValid := json.Unmarshal(answer.Bytes(), &said) == nil && said.Valid != nil; {
+	case !isValid && !answer.isComplete:
+		return callbackVerdict{refused: true, unusable: errAnswerIncomplete}, nil
+	case !isValid && bytes.Contains(answer.Bytes(), []byte(`"payload"`)):
+		return callbackVerdict{refused: true, unusable: errMalformedPayload}, nil
+	case !isValid:
 		return v, errors.New(`the response is not a JSON object with a boolean "valid"`)
 	case !*said.Valid:
 		if json.Unmarshal(said.Code, &v.code) != nil {
@@ -126,7 +131,7 @@ func parseCallbackVerdict(answer []byte, original *pb.Content, sent any) (v call
 		}
 		return callbackVerdict{refused: true, code: shortReason(v.code)}, nil
 	case said.Payload != nil:
-		v.content, v.unusable = rewrite(original, sent, said.Payload)
+		v.texts, v.unusable = rewrite(original, sent, said.Payload)
 		v.refused = v.unusable != nil
 	}
 	return v, nil

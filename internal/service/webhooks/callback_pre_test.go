@@ -15,19 +15,23 @@ func TestCallbackVerdict_Parse(t *testing.T) {
 	for answer, want := range map[string]string{
 		`{"valid":true,"code":"ignored","payload":null}`:                      "accepted",
 		`{"valid":true,"payload":{"bodies":[{"msg":"darn"}],"ext":{"a": 1}}}`: "accepted",
-		`{"valid":true,"payload":{"bodies":[{"msg":"*"}]}}`:                   `rewritten * 0 {"a":1}`,
-		`{"valid":true,"payload":{"ext":{"a":2}}}`:                            `rewritten darn 1 {"a":2}`,
+		`{"valid":true,"payload":{"bodies":[{"msg":"*"}]}}`:                   `rewritten text.text *`,
+		`{"valid":true,"payload":{"ext":{"a":2}}}`:                            `rewritten ext {"a":2}`,
 		`{"valid":false}`:                        "refused",
 		`{"valid":false,"code":403,"payload":1}`: "refused 403",
 		`{"valid":true,"payload":"*"}`:           "refused",
+		`{"valid":true,"payload":{"bod`:          "refused",
+		`{"payload":{"bodies":[]}}`:              "refused",
 		`{"valid":"false"}`:                      "failed",
 		`{}`:                                     "failed",
 		``:                                       "failed",
 	} {
-		v, err := parseCallbackVerdict([]byte(answer), original, payload.Of(original, ""))
+		var body checkAnswer
+		body.read(strings.NewReader(answer))
+		v, err := parseCallbackVerdict(&body, original, payload.Of(original, ""))
 		got := strings.TrimSpace(v.result() + " " + v.code)
-		if text := v.content.GetText(); text != nil {
-			got += fmt.Sprintf(" %s %d %s", text.Text, len(text.Entities), v.content.Ext)
+		for _, text := range v.texts {
+			got += fmt.Sprintf(" %s %s", text.Field, text.Text)
 		}
 		if err != nil {
 			got = "failed"

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"slices"
 
+	"kith.example/actors/conversation"
 	"kith.example/actors/pb"
 )
 
@@ -21,37 +22,56 @@ type decodedPayload struct {
 
 var errMalformedPayload = errors.New(`the response's "payload" does not have the format of the request's`)
 
-// rewrite applies a returned payload to a message's text or caption, and to its ext. It returns nil if nothing
-// changes, because many endpoints echo the payload. It returns an error for any other change, because the original
-// would have what the endpoint wanted to remove. A new text has no formatting or link preview, which referred to the
-// old one.
-func rewrite(original *pb.Content, sent any, returned []byte) (*pb.Content, error) {
+// rewrite translates a returned payload into replacements for a message's text or caption, and for its ext. It returns
+// none if nothing changes, because many endpoints echo the payload. It returns an error for any other change, because
+// the original would have what the endpoint wanted to remove.
+func rewrite(original *pb.Content, sent any, returned []byte) (texts []*pb.CheckedText, err error) {
 	var before, after decodedPayload
 	encoded, err := json.Marshal(sent)
 	if cmp.Or(err, json.Unmarshal(encoded, &before), json.Unmarshal(returned, &after)) != nil {
 		return nil, errMalformedPayload
 	}
-	text, err := changedText(before.Bodies, after.Bodies)
-	if err != nil {
+	switch text, err := changedText(before.Bodies, after.Bodies); {
+	case err != nil:
 		return nil, err
-	}
-	c := original.CloneVT()
-	switch {
-	case text == nil:
-	case c.GetText() != nil:
-		c.Type = pb.TextContent(*text).Type
-	case c.Caption() != nil:
-		c.SetCaption(&pb.Text{Text: *text})
-	default:
+	case text != nil && (textPath(original) == "" || conversation.IsPoll(original)):
 		return nil, errors.New("this type of message has no text or caption to rewrite")
+	case text != nil:
+		texts = append(texts, &pb.CheckedText{Field: textPath(original), Text: *text})
 	}
-	switch {
-	case bytes.HasPrefix(after.Ext, []byte("{")) && !reflect.DeepEqual(objectOf(after.Ext), objectOf([]byte(c.Ext))):
-		c.Ext = string(bytes.ToValidUTF8(after.Ext, nil))
-	case text == nil:
-		return nil, nil
+	if bytes.HasPrefix(after.Ext, []byte("{")) && !reflect.DeepEqual(objectOf(after.Ext), objectOf([]byte(original.Ext))) {
+		texts = append(texts, &pb.CheckedText{Field: "ext", Text: string(bytes.ToValidUTF8(after.Ext, nil))})
 	}
-	return c, nil
+	return texts, nil
+}
+
+// textPath returns the path of c's text or caption, or "" if it can have neither.
+func textPath(c *pb.Content) string {
+	switch m := c.ProtoReflect(); {
+	case c.GetText() != nil:
+		return "text.text"
+	case c.Caption() != nil:
+		return string(m.WhichOneof(m.Descriptor().Oneofs().ByName("type")).Name()) + ".caption"
+	}
+	return ""
+}
+
+// withReplacements returns c, whose paths start with prefix, with the current values of the fields that a callback can
+// rewrite.
+func withReplacements(c *pb.Content, prefix string, replaced []*pb.CheckedText) *pb.Content {
+	c = c.CloneVT()
+	for _, t := range replaced {
+		switch {
+		case t.Field == prefix+"ext":
+			c.Ext = t.Text
+		case t.Field != prefix+textPath(c):
+		case c.GetText() != nil:
+			c.GetText().Text = t.Text
+		default:
+			c.SetCaption(&pb.Text{Text: t.Text})
+		}
+	}
+	return c
 }
 
 // changedText returns the new "msg" of the first body, or nil if it is unchanged. It returns an error if anything else

@@ -39,11 +39,13 @@ func TestRewrite_AppliesOrRefusesEveryChange(t *testing.T) {
 		{file, `{"bodies":[{"msg":"*","filename":"*.pdf"}]}`, refused},
 		{location, `{"bodies":[{"type":"txt","msg":"*"}]}`, refused},
 		{location, `{"bodies":[{"addr":"*"}]}`, refused},
+		{`text{text:"q" entities{type:"poll" length:1}}`, `{"bodies":[{"msg":"*"}]}`, refused},
 		{`contact{name:"Ann" phone:"0123"}`, `{"bodies":[{"v2:customExts":{"name":"Ann"}}]}`, refused},
 	} {
 		original := parse(c.original)
 		sent := payload.Of(original, "")
-		got, err := rewrite(original, sent, []byte(c.returned))
+		texts, err := rewrite(original, sent, []byte(c.returned))
+		got := withReplacements(original, "", texts)
 		if (err != nil) != (c.want == refused) || err == nil && !proto.Equal(got, parse(c.want)) {
 			t.Errorf("rewrite(%s, %s) = %v, %v, want %q", c.original, c.returned, got, err, c.want)
 		}

@@ -5,15 +5,15 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/limiter"
@@ -33,6 +33,11 @@ const (
 	// A sender's checks run one at a time, so that one user cannot overload the endpoint. Queued checks
 	// wait up to checkQueueTimeout.
 	checkQueueTimeout = 500 * time.Millisecond
+	// preSendTimeout limits all requests of one check. It is shorter than the host's timeout for asks, so that
+	// on_failure decides what happens when a callback hangs.
+	preSendTimeout = 2800 * time.Millisecond
+	// maxAnswerBytes limits a response. It fits the largest batch of forwarded messages with non-ASCII text escaped.
+	maxAnswerBytes = 1 << 20
 	// maxReasonLength limits the rejection reason shown to the sender, in characters.
 	maxReasonLength = 200
 )
@@ -49,7 +54,7 @@ type senderChecks struct {
 	turn   chan struct{} // a semaphore, held while a check is in flight
 }
 
-// Answer asks a tenant's webhook or pre-send callbacks whether a message may be sent. It returns
+// Answer asks a tenant's webhook and pre-send callbacks to accept, refuse or rewrite a text. It returns
 // immediately, and calls done when the check completes.
 func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	w.mu.Lock()
@@ -60,16 +65,12 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		theirs = &senderChecks{turn: make(chan struct{}, 1)}
 	}
 	tq := w.queue(q.To.Tenant)
-	preSend, isCallback := q.Req.(*pb.PreSendRequest)
 	slot, err := w.checks.Take(limiter.Party{Tenant: q.To.Tenant, Account: q.Caller.Account()}, 1)
-	if err != nil || w.stopped || isCallback && w.node == nil {
+	if err != nil || w.stopped {
 		slot.Release()
-		switch {
-		case errors.Is(err, limiter.ErrShareExceeded):
+		if errors.Is(err, limiter.ErrShareExceeded) {
 			q.Answer(nil, limiter.ErrShareExceeded)
-		case isCallback:
-			q.Answer(&pb.PreSendResponse{Busy: true}, nil)
-		default:
+		} else {
 			q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
 		}
 		go done() // The goroutine exits when done returns.
@@ -77,14 +78,10 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	}
 	theirs.checks++
 	w.senders[from] = theirs
-	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout, or within preSendTimeout.
-		var resp proto.Message
+	w.group.Go(func() { // Exits within preSendTimeout.
+		var resp *pb.CheckMessageResponse
 		err := w.group.Try(func() (err error) {
-			if isCallback {
-				resp = w.preSend(q.To.Tenant, preSend)
-				return nil
-			}
-			resp, err = w.checkInTurn(tq, q, theirs)
+			resp, err = w.checkWithAll(tq, q, theirs)
 			return err
 		})
 		slot.Release()
@@ -101,6 +98,29 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		}
 		done()
 	})
+}
+
+// checkWithAll asks the webhook, and then each pre-send callback. An error means that the webhook did not respond.
+func (w *Worker) checkWithAll(tq *tenantQueue, q *entity.PendingAsk, theirs *senderChecks) (resp *pb.CheckMessageResponse, err error) {
+	req, ok := q.Req.(*pb.CheckMessageRequest)
+	tenant := w.config.Tenants.Get(q.To.Tenant)
+	if !ok || tenant == nil {
+		return nil, errors.New("the check is unknown, or its tenant was removed")
+	}
+	ctx, cancel := context.WithTimeout(w.group.GraceContext(), preSendTimeout)
+	defer cancel()
+	asked, required := w.config.Webhook(tenant).Checks()
+	if asked && (req.Forwarded == nil || req.Texts != nil) {
+		resp, err = w.checkInTurn(tq, q, theirs)
+	}
+	if err != nil && required {
+		return nil, err
+	}
+	resp = cmp.Or(resp, &pb.CheckMessageResponse{})
+	if req.Callback == nil || resp.Refused || resp.Busy || resp.Invalid != "" {
+		return resp, nil
+	}
+	return w.askCallbacks(ctx, q.To.Tenant, req, resp.Texts), nil
 }
 
 // checkInTurn runs a check after the sender's earlier checks finish. Server keys skip the queue, because
@@ -155,23 +175,19 @@ func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageR
 // check posts a pending message to the endpoint and returns its verdict. If an HTTP status rejects the
 // message, it also returns an error for the operator.
 func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
-	req, ok := q.Req.(*pb.CheckMessageRequest)
-	if !ok {
-		return nil, unreadable, errors.New("this server does not support this type of check")
+	req := q.Req.(*pb.CheckMessageRequest)
+	data := &pb.MessageCheckData{
+		Tenant: e.tenant, ConversationId: req.ConversationId, UserId: &q.Caller.User, Seq: req.Seq, Method: req.Method,
+		In: req.Setting, Content: req.Content, Texts: req.Texts, ServerKey: q.Caller.Key() != "",
 	}
-	content, err := wire.AppendJSON(nil, req.Content)
-	if err != nil {
-		return nil, unreadable, fmt.Errorf("encode the message: %w", err)
-	}
-	leaves := checkData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, req.Method, contextOf(req.Setting), content}
-	if err := processors.Checker.Admit(leaves); err != nil {
+	if err := processors.Checker.Admit(data); err != nil {
 		return nil, unreadable, err
 	}
-	body, err := json.Marshal(checkRequest{"message.check", now.UTC(), leaves})
+	body, err := wire.AppendJSON(nil, &pb.MessageCheck{Type: "message.check", Timestamp: timestamp(now), Data: data})
 	if err != nil {
 		return nil, unreadable, fmt.Errorf("encode the check: %w", err)
 	}
-	var answer bytes.Buffer
+	var answer checkAnswer
 	id := fmt.Sprintf("chk_%d_%s", cmp.Or(req.ConversationId, q.Caller.Number), strconv.FormatInt(now.UnixNano(), 36))
 	how, status, err := e.post(ctx, id, body, &answer)
 	switch status { // Treat these as rejections, or a sender could bypass the check by triggering a firewall rule.
@@ -181,43 +197,60 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 	if err != nil {
 		return nil, how, err
 	}
-	resp, err := parseVerdict(answer.Bytes())
-	if err != nil {
-		return nil, serverError, err
+	if strings.TrimSpace(answer.String()) == "OK" && answer.isComplete { // Frameworks send it with a bare status.
+		return nil, serverError, errors.New("the endpoint's check response is not JSON")
+	}
+	resp, err := parseVerdict(&answer, req.Texts)
+	if err != nil { // The endpoint may have tried to rewrite or refuse the text.
+		return &pb.CheckMessageResponse{Invalid: err.Error()}, serverError, err
 	}
 	return resp, how, nil
 }
 
-// checkRequest is the body of a message.check request.
-type checkRequest struct {
-	Type      string    `json:"type"`
-	Timestamp time.Time `json:"timestamp"`
-	Data      checkData `json:"data"`
+// A checkAnswer is the body of a response to a check.
+type checkAnswer struct {
+	bytes.Buffer
+	isComplete bool // false if it was interrupted or exceeds maxAnswerBytes
 }
 
-type checkData struct {
-	Tenant         string          `json:"tenant"`
-	ConversationID uint64          `json:"conversation_id,omitempty"`
-	UserID         string          `json:"user_id"`
-	Seq            uint64          `json:"seq,omitempty"`    // set when an existing message is edited
-	Method         string          `json:"method,omitempty"` // set unless a message is sent or edited
-	In             *messageContext `json:"in,omitempty"`
-	Content        json.RawMessage `json:"content"`
+func (a *checkAnswer) read(body io.Reader) {
+	_, err := io.CopyN(&a.Buffer, body, maxAnswerBytes+1)
+	a.isComplete = errors.Is(err, io.EOF)
 }
 
-// parseVerdict parses a check response, such as {"refused": true, "reason": "text for the sender"}. An
-// empty body accepts the message.
-func parseVerdict(answer []byte) (*pb.CheckMessageResponse, error) {
-	var said struct {
-		Refused bool   `json:"refused"`
-		Reason  string `json:"reason"`
+var errAnswerIncomplete = errors.New("the response was interrupted, or is larger than 1 MiB")
+
+// parseVerdict parses a pb.MessageCheckResult for the texts that were asked. An empty body accepts them, and a refusal
+// holds even if its other fields are malformed. Users see the errors, so they quote nothing from the response.
+func parseVerdict(answer *checkAnswer, asked []*pb.CheckedText) (*pb.CheckMessageResponse, error) {
+	if !answer.isComplete {
+		return nil, errAnswerIncomplete
 	}
-	var fields map[string]any // An object without "refused" may be a misspelled rejection.
-	err := errors.Join(json.Unmarshal(answer, &said), json.Unmarshal(answer, &fields))
-	if len(bytes.TrimSpace(answer)) > 0 && err != nil || len(fields) > 0 && fields["refused"] == nil && !said.Refused {
-		return nil, errors.New("the endpoint's check response is not a JSON object with refused and reason")
+	if len(bytes.TrimSpace(answer.Bytes())) == 0 {
+		return &pb.CheckMessageResponse{}, nil
 	}
-	return &pb.CheckMessageResponse{Refused: said.Refused, Reason: shortReason(said.Reason)}, nil
+	var lenient struct{ Refused, Reason any }
+	if json.Unmarshal(answer.Bytes(), &lenient) == nil && lenient.Refused == true {
+		return &pb.CheckMessageResponse{Refused: true, Reason: shortReason(stringOf(lenient.Reason))}, nil
+	}
+	var result pb.MessageCheckResult
+	err := jsonv2.Unmarshal(answer.Bytes(), &result, jsonv2.RejectUnknownMembers(true))
+	if err != nil || result.Reason != "" && lenient.Refused == nil {
+		return nil, errors.New(`the response must be {"refused": …, "reason": …} or {"texts": [{"field": …, "text": …}]}`)
+	}
+	fields := map[string]bool{}
+	for _, t := range asked {
+		fields[t.Field] = true
+	}
+	for _, t := range result.Texts {
+		switch {
+		case !fields[t.GetField()]:
+			return nil, errors.New("the response has a field that is not in the request's texts")
+		case t.Text == "":
+			return nil, errors.New("the response has an empty text")
+		}
+	}
+	return &pb.CheckMessageResponse{Texts: result.Texts}, nil
 }
 
 // shortReason returns an endpoint's reason as valid UTF-8 of limited length.

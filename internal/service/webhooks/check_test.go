@@ -14,6 +14,13 @@ import (
 	"kith.example/internal/outbound"
 )
 
+// checking returns a webhook that must check every message.
+func checking(url string) outbound.Webhook {
+	hook := local(url)
+	hook.Check = "refuse"
+	return hook
+}
+
 // checked sends a message from ann to the webhook for checking, and returns the outcome.
 func (fx *fixture) checked(text string) entity.Outcome {
 	fx.t.Helper()
@@ -23,7 +30,7 @@ func (fx *fixture) checked(text string) entity.Outcome {
 func (fx *fixture) beginCheck(user, text string) <-chan entity.Outcome {
 	q := &entity.PendingAsk{
 		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.UserCaller(1, user, ""),
-		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text)},
+		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text), Texts: []*pb.CheckedText{{Field: "f", Text: text}}},
 	}
 	over := make(chan entity.Outcome, 1)
 	fx.Answer(q, func() { over <- q.Outcome() })
@@ -38,10 +45,9 @@ func TestCheck(t *testing.T) {
 		"bad": func(rw http.ResponseWriter, _ *http.Request) {
 			_, _ = rw.Write([]byte(`{"refused":true,"reason":"no"}`))
 		},
-		"nonsense": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("<html>")) },
-		"foreign":  func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte(`{"valid":false}`)) },
-		"broken":   status(500),
-		"large":    status(413),
+		"bare":   func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("OK")) },
+		"broken": status(500),
+		"large":  status(413),
 		"slow": func(_ http.ResponseWriter, r *http.Request) {
 			select {
 			case <-r.Context().Done():
@@ -51,10 +57,10 @@ func TestCheck(t *testing.T) {
 	}
 	var said atomic.Value // the name of the endpoint's next answer
 	server, got := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { answers[said.Load().(string)](rw, r) })
-	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": checking(server.URL)})
 	for _, c := range []struct{ text, want string }{
 		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
-		{"nonsense", "unanswered"}, {"foreign", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
+		{"bare", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
 	} {
 		said.Store(c.text)
 		fx.checkTimeout = testTimeout
@@ -77,10 +83,43 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestCheck_UnusableResponseIsNeverAccepted(t *testing.T) {
+	t.Parallel()
+	const interrupted = "interrupted"
+	var said atomic.Value
+	server, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) {
+		if said.Load() == interrupted {
+			rw.Header().Set("Content-Length", "100")
+			return
+		}
+		_, _ = rw.Write([]byte(said.Load().(string))) // The client stops reading a huge body.
+	})
+	hook := local(server.URL)
+	hook.Check = "accept"
+	fx := serving(t, map[string]outbound.Webhook{"acme": hook})
+	fx.checkTimeout = testTimeout
+	const valid = `{"texts":[{"field":"f","text":"*"}]}`
+	for _, answer := range []string{
+		valid, interrupted, valid[:20], valid + valid, valid + strings.Repeat(" ", maxAnswerBytes), `<html>`, `"*"`, `[{"field":"f","text":"*"}]`,
+		`{"valid":false}`, `{"reason":"no"}`, `{"refused":"true"}`, `{"refused":false,"content":{"text":{"text":"*"}}}`,
+		`{"texts":{"f":"*"}}`, `{"texts":["*"]}`, `{"texts":[null]}`, `{"texts":[{"field":"f"}]}`, `{"texts":[{"field":"f","text":1}]}`,
+		`{"texts":[{"field":"g","text":"*"}]}`, `{"texts":[{"field":"f","text":"a","new":"*"}]}`, "{\"texts\":[{\"field\":\"f\",\"text\":\"\xff\"}]}",
+	} {
+		said.Store(answer)
+		resp, _ := fx.checked("secret").Reply.(*pb.CheckMessageResponse)
+		if isValid := answer == valid; (resp.GetInvalid() == "") != isValid || (len(resp.GetTexts()) == 1) != isValid {
+			t.Errorf("the answer %.60s gives %v", answer, resp)
+		}
+	}
+	if strings.Contains(fx.log.String(), "secret") {
+		t.Error("the log has the text")
+	}
+}
+
 func TestCheck_SkippedWithoutWebhook(t *testing.T) {
 	t.Parallel()
-	if out := serving(t, nil).checked("hello"); out.Err == nil {
-		t.Errorf("there was the answer %v, want none", out.Reply)
+	if out := serving(t, nil).checked("hello"); out.Err != nil || out.Reply.(*pb.CheckMessageResponse).Refused {
+		t.Errorf("the outcome is %v, %v, want the message to be accepted", out.Reply, out.Err)
 	}
 }
 
@@ -92,7 +131,7 @@ func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
 		"events": func(fx *fixture) { wait(t, fx.begin(1, 1)) },
 		"checks": func(fx *fixture) { fx.checked("odd") },
 	} {
-		fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+		fx := serving(t, map[string]outbound.Webhook{"acme": checking(server.URL)})
 		fx.now = func() time.Time { return time.Unix(1, 0) }
 		fx.says(1, "odd")
 		code.Store(404)
@@ -108,7 +147,7 @@ func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
 
 func TestCheck_BurstLeavesCapacity(t *testing.T) {
 	t.Parallel()
-	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
+	fx := serving(t, map[string]outbound.Webhook{"acme": checking("http://127.0.0.1:1")})
 	for range maxChecks {
 		// The last calls exceed ann's share and fail.
 		_, _ = fx.checks.Take(limiter.PartyOf(entity.UserCaller(1, "ann", "")), 1)
@@ -133,7 +172,7 @@ func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": checking(server.URL)})
 	fx.now = func() time.Time { return time.Unix(1, 0) }
 	fx.checkTimeout = checkTimeout
 	var burst []<-chan entity.Outcome
@@ -168,7 +207,7 @@ func TestCheck_OneAtATimePerSender(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}))
 	defer server.Close()
-	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": checking(server.URL)})
 	for range 2 { // The limit still applies after fast responses, because later checks may be slower.
 		for _, over := range []<-chan entity.Outcome{fx.beginCheck("ann", "one"), fx.beginCheck("ann", "two")} {
 			wait(t, over)

@@ -10,7 +10,7 @@
 // round robin, and a circuit breaker limits the attempts at a failing endpoint.
 //
 // Callbacks are further endpoints, which use Easemob's format (see docs/easemob.md). Each has its own
-// queue and circuit breaker.
+// queue and circuit breaker. A pre-send callback gets a translation of the same check as the webhook.
 //
 // URLs, responses and events may contain secrets, and are never logged.
 package webhooks

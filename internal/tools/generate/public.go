@@ -32,6 +32,9 @@ const (
 // serverOnly matches the comment of an event that only the server consumes. No option marks these events.
 var serverOnly = regexp.MustCompile(strings.ReplaceAll(`Clients never receive it\.|It is (never sent|not delivered) to clients\.`, " ", `\s+`))
 
+// webhookPayloads are the bodies of webhook requests and responses. No method or event references them.
+var webhookPayloads = []protoreflect.FullName{"kith.v1.WebhookEvent", "kith.v1.MessageCheck", "kith.v1.MessageCheckResult"}
+
 func isPublicProto(name string) bool {
 	return path.Ext(name) == ".proto" && (strings.HasPrefix(name, publicDir) || strings.HasPrefix(name, customPublicDir))
 }
@@ -128,6 +131,9 @@ func (a *publicAPI) addFile(f *protogen.File, options optionReader) error {
 		}
 	}
 	for _, m := range f.Messages {
+		if slices.Contains(webhookPayloads, m.Desc.FullName()) {
+			a.use(m)
+		}
 		event, err := options.read(m.Desc, eventOption)
 		if err != nil {
 			return err

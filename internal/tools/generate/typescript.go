@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/compiler/protogen"
@@ -70,6 +71,7 @@ type typesWriter struct {
 	queries  []string
 	events   []*protogen.Message
 	signals  []string
+	webhooks []protoreflect.Name // of the events that webhooks receive
 }
 
 // runTypeScript generates the web client's API types.
@@ -112,6 +114,9 @@ func (w *typesWriter) collect(f *protogen.File) error {
 		}
 	}
 	for _, m := range f.Messages {
+		if slices.Contains(webhookPayloads, m.Desc.FullName()) {
+			w.use(m)
+		}
 		event, err := w.options.read(m.Desc, eventOption)
 		if err != nil {
 			return err
@@ -121,6 +126,9 @@ func (w *typesWriter) collect(f *protogen.File) error {
 		}
 		w.events = append(w.events, m)
 		w.use(m)
+		if isSet(event, "webhook") {
+			w.webhooks = append(w.webhooks, m.Desc.Name())
+		}
 		class := event.Descriptor().Fields().ByName("class")
 		if class.Enum().Values().ByNumber(event.Get(class).Enum()).Name() == "SIGNAL" {
 			w.signals = append(w.signals, quoted(m.Desc.Name()))
@@ -188,6 +196,13 @@ func (w *typesWriter) tables() {
 		w.P("  ", m.Desc.Name(), ": ", typeName(m.Desc), ";")
 	}
 	w.P("}")
+	if len(w.webhooks) > 0 {
+		w.P("\n/** The event in a WebhookEvent of each type. */\nexport interface WebhookEvents {")
+		for _, name := range w.webhooks {
+			w.P("  '", strings.ToLower(wordBoundary.ReplaceAllString(string(name), "${1}.$2")), "': ", quoted(name), ";")
+		}
+		w.P("}")
+	}
 	w.P(fmt.Sprintf(eventTypes, strings.Join(w.signals, "\n  | ")))
 }
 

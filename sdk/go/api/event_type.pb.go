@@ -334,6 +334,8 @@ const (
 	EventType_EVENT_TYPE_IMPORT_CHANGED EventType = 1408
 	// The signal's body is ImportClaimsChanged.
 	EventType_EVENT_TYPE_IMPORT_CLAIMS_CHANGED EventType = 1409
+	// The event's body is MessagesUnread.
+	EventType_EVENT_TYPE_MESSAGES_UNREAD EventType = 1440
 )
 
 // Enum value maps for EventType.
@@ -493,6 +495,7 @@ var (
 		1392: "EVENT_TYPE_APPS_REFRESH_DUE",
 		1408: "EVENT_TYPE_IMPORT_CHANGED",
 		1409: "EVENT_TYPE_IMPORT_CLAIMS_CHANGED",
+		1440: "EVENT_TYPE_MESSAGES_UNREAD",
 	}
 	EventType_value = map[string]int32{
 		"EVENT_TYPE_UNSPECIFIED":                    0,
@@ -649,6 +652,7 @@ var (
 		"EVENT_TYPE_APPS_REFRESH_DUE":               1392,
 		"EVENT_TYPE_IMPORT_CHANGED":                 1408,
 		"EVENT_TYPE_IMPORT_CLAIMS_CHANGED":          1409,
+		"EVENT_TYPE_MESSAGES_UNREAD":                1440,
 	}
 )
 
@@ -683,7 +687,7 @@ var File_kith_api_v1_event_type_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\n" +
-	"\x1ckith/api/v1/event_type.proto\x12\vkith.api.v1*\x80'\n" +
+	"\x1ckith/api/v1/event_type.proto\x12\vkith.api.v1*\xa1'\n" +
 	"\tEventType\x12\x1a\n" +
 	"\x16EVENT_TYPE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fEVENT_TYPE_HOLE\x10\x01\x12\x19\n" +
@@ -843,7 +847,8 @@ const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\x1bEVENT_TYPE_APPS_REFRESH_DUE\x10\xf0\n" +
 	"\x12\x1e\n" +
 	"\x19EVENT_TYPE_IMPORT_CHANGED\x10\x80\v\x12%\n" +
-	" EVENT_TYPE_IMPORT_CLAIMS_CHANGED\x10\x81\vB?\n" +
+	" EVENT_TYPE_IMPORT_CLAIMS_CHANGED\x10\x81\v\x12\x1f\n" +
+	"\x1aEVENT_TYPE_MESSAGES_UNREAD\x10\xa0\vB?\n" +
 	"\vkith.api.v1B\x0eEventTypeProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (

@@ -87,7 +87,7 @@ func (x Readers_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Readers_Kind.Descriptor instead.
 func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{4, 0}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{6, 0}
 }
 
 type CallRecord_Outcome int32
@@ -154,7 +154,7 @@ func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallRecord_Outcome.Descriptor instead.
 func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{23, 0}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{25, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -262,7 +262,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{48, 0}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{50, 0}
 }
 
 type ExportMessagesRequest struct {
@@ -449,6 +449,8 @@ type SendRequest struct {
 	// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
 	// conversation marks all.
 	LastSeenSeq uint64 `protobuf:"varint,9,opt,name=last_seen_seq,json=lastSeenSeq,proto3" json:"last_seen_seq,omitempty"`
+	// The message's push notification. It requires a server key (`push_content_requires_key`), and an unencrypted chat.
+	Push *PushContent `protobuf:"bytes,10,opt,name=push,proto3" json:"push,omitempty"`
 	// Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
 	// backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
 	// lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
@@ -564,9 +566,134 @@ func (x *SendRequest) GetLastSeenSeq() uint64 {
 	return 0
 }
 
+func (x *SendRequest) GetPush() *PushContent {
+	if x != nil {
+		return x.Push
+	}
+	return nil
+}
+
 func (x *SendRequest) GetEpoch() string {
 	if x != nil {
 		return x.Epoch
+	}
+	return ""
+}
+
+// PushContent customizes a message's push notification. Recipients who have restricted previews, or have not accepted
+// the message request, get none of it. It is a part of the message, so everyone who can read the message can read it.
+type PushContent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Replaces the name of the sender or group. Up to 100 characters, of which 40 are pushed.
+	Title string `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`
+	// Replaces the message's text. Up to 500 characters, of which 200 are pushed.
+	Body string `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
+	// Values for your app's code, such as a screen to open. Keys are unique, and the list takes up to 1,024 bytes as JSON.
+	Data          []*PushData `protobuf:"bytes,3,rep,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushContent) Reset() {
+	*x = PushContent{}
+	mi := &file_kith_api_v1_messages_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushContent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushContent) ProtoMessage() {}
+
+func (x *PushContent) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_messages_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushContent.ProtoReflect.Descriptor instead.
+func (*PushContent) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PushContent) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *PushContent) GetBody() string {
+	if x != nil {
+		return x.Body
+	}
+	return ""
+}
+
+func (x *PushContent) GetData() []*PushData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// PushData is one entry of a push notification's data.
+type PushData struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushData) Reset() {
+	*x = PushData{}
+	mi := &file_kith_api_v1_messages_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushData) ProtoMessage() {}
+
+func (x *PushData) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_messages_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushData.ProtoReflect.Descriptor instead.
+func (*PushData) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PushData) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PushData) GetValue() string {
+	if x != nil {
+		return x.Value
 	}
 	return ""
 }
@@ -586,7 +713,7 @@ type ViaBot struct {
 
 func (x *ViaBot) Reset() {
 	*x = ViaBot{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[3]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +725,7 @@ func (x *ViaBot) String() string {
 func (*ViaBot) ProtoMessage() {}
 
 func (x *ViaBot) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[3]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +738,7 @@ func (x *ViaBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViaBot.ProtoReflect.Descriptor instead.
 func (*ViaBot) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{3}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ViaBot) GetBotId() string {
@@ -656,7 +783,7 @@ type Readers struct {
 
 func (x *Readers) Reset() {
 	*x = Readers{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[4]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +795,7 @@ func (x *Readers) String() string {
 func (*Readers) ProtoMessage() {}
 
 func (x *Readers) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[4]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +808,7 @@ func (x *Readers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Readers.ProtoReflect.Descriptor instead.
 func (*Readers) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{4}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Readers) GetKind() Readers_Kind {
@@ -710,7 +837,7 @@ type FileSource struct {
 
 func (x *FileSource) Reset() {
 	*x = FileSource{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[5]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +849,7 @@ func (x *FileSource) String() string {
 func (*FileSource) ProtoMessage() {}
 
 func (x *FileSource) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[5]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +862,7 @@ func (x *FileSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSource.ProtoReflect.Descriptor instead.
 func (*FileSource) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{5}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FileSource) GetConversationId() uint64 {
@@ -758,7 +885,7 @@ type SendResponse struct {
 	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	// Unix milliseconds.
 	At int64 `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
-	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+	// Whether the app's pre-send check changed the content. The MessageSent event has the new content. The reply
 	// does not repeat it, because a stored reply must not outlive a revoked text.
 	Rewritten     bool `protobuf:"varint,105,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -767,7 +894,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[6]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +906,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[6]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +919,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{6}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -829,7 +956,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[7]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +968,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[7]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +981,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{7}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -903,7 +1030,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[8]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1042,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[8]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1055,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{8}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -997,7 +1124,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[9]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1136,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[9]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1149,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{9}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -1050,7 +1177,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[10]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1189,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[10]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1202,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{10}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1130,7 +1257,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[11]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1269,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[11]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1282,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{11}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1187,7 +1314,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[12]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1326,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[12]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1339,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1274,7 +1401,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[13]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1413,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[13]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1426,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1317,7 +1444,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[14]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1456,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[14]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1469,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{16}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -1367,7 +1494,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[15]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1506,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[15]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1519,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{15}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -1457,7 +1584,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[16]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1596,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[16]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1609,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{16}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1521,7 +1648,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[17]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1660,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[17]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1673,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{17}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{19}
 }
 
 type ClearHistoryRequest struct {
@@ -1567,7 +1694,7 @@ type ClearHistoryRequest struct {
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[18]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1706,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[18]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1719,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{18}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -1638,7 +1765,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[19]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1777,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[19]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1790,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{19}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{21}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -1688,7 +1815,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[20]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1827,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[20]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1840,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{20}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -1832,7 +1959,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[21]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1844,7 +1971,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[21]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1984,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{21}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -1922,7 +2049,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[22]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2061,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[22]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2074,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{22}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2252,7 +2379,7 @@ type CallRecord struct {
 
 func (x *CallRecord) Reset() {
 	*x = CallRecord{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[23]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2264,7 +2391,7 @@ func (x *CallRecord) String() string {
 func (*CallRecord) ProtoMessage() {}
 
 func (x *CallRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[23]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2277,7 +2404,7 @@ func (x *CallRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRecord.ProtoReflect.Descriptor instead.
 func (*CallRecord) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{23}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CallRecord) GetCallId() uint64 {
@@ -2339,7 +2466,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[24]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2478,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[24]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2491,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{24}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -2484,7 +2611,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[25]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2623,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[25]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2636,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{25}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -2550,7 +2677,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[26]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2562,7 +2689,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[26]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2575,7 +2702,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{26}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -2652,7 +2779,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[27]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2791,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[27]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2804,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{27}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -2721,7 +2848,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[28]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2860,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[28]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2873,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{28}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Text) GetText() string {
@@ -2789,7 +2916,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[29]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2928,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[29]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2941,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{29}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TextEntity) GetType() string {
@@ -2859,7 +2986,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[30]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2871,7 +2998,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[30]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2884,7 +3011,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{30}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Media) GetRef() string {
@@ -2928,7 +3055,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[31]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3067,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[31]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3080,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{31}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3027,7 +3154,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[32]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3166,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[32]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3179,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{32}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3109,7 +3236,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[33]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3121,7 +3248,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[33]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3134,7 +3261,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{33}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -3206,7 +3333,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[34]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3218,7 +3345,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[34]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3231,7 +3358,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{34}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3269,7 +3396,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[35]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3408,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[35]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3421,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{35}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Post) GetText() *Text {
@@ -3330,7 +3457,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[36]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3469,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[36]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3482,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{36}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3387,7 +3514,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[37]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3526,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[37]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3539,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{37}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *File) GetMedia() *Media {
@@ -3464,7 +3591,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[38]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3476,7 +3603,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[38]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3489,7 +3616,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{38}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -3529,7 +3656,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[39]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3541,7 +3668,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[39]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3554,7 +3681,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{39}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -3603,7 +3730,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[40]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3615,7 +3742,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[40]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3628,7 +3755,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{40}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Link) GetUrl() string {
@@ -3693,7 +3820,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[41]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3705,7 +3832,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[41]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3718,7 +3845,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{41}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -3761,7 +3888,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[42]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3773,7 +3900,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[42]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3786,7 +3913,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{42}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -3813,7 +3940,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[43]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3825,7 +3952,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[43]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3838,7 +3965,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{43}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Contact) GetName() string {
@@ -3876,7 +4003,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[44]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +4015,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[44]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +4028,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{44}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Custom) GetType() string {
@@ -3942,7 +4069,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[45]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4081,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[45]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4094,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{45}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4030,14 +4157,16 @@ type MessageSent struct {
 	// The user ID of the inline bot whose result the author sent.
 	ViaBot string `protobuf:"bytes,16,opt,name=via_bot,json=viaBot,proto3" json:"via_bot,omitempty"`
 	// Set if the message was imported from another service.
-	Imported      *Imported `protobuf:"bytes,17,opt,name=imported,proto3" json:"imported,omitempty"`
+	Imported *Imported `protobuf:"bytes,17,opt,name=imported,proto3" json:"imported,omitempty"`
+	// As in SendRequest. Forwarded copies have none, and an edit of the text removes it.
+	Push          *PushContent `protobuf:"bytes,18,opt,name=push,proto3" json:"push,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[46]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4049,7 +4178,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[46]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4062,7 +4191,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{46}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -4184,6 +4313,13 @@ func (x *MessageSent) GetImported() *Imported {
 	return nil
 }
 
+func (x *MessageSent) GetPush() *PushContent {
+	if x != nil {
+		return x.Push
+	}
+	return nil
+}
+
 // Imported marks a message from an import. Clients must label such messages, because the server cannot verify them.
 type Imported struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4201,7 +4337,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[47]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4213,7 +4349,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[47]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4226,7 +4362,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{47}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Imported) GetAuthorName() string {
@@ -4277,7 +4413,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[48]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4289,7 +4425,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[48]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4302,7 +4438,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{48}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Generated) GetProvider() string {
@@ -4368,7 +4504,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[49]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4516,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[49]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4529,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{49}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -4424,7 +4560,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[50]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4572,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[50]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4585,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{50}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -4480,7 +4616,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[51]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4492,7 +4628,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[51]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4505,7 +4641,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{51}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -4545,7 +4681,7 @@ type ExportMessagesResponse_Item struct {
 
 func (x *ExportMessagesResponse_Item) Reset() {
 	*x = ExportMessagesResponse_Item{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[52]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4557,7 +4693,7 @@ func (x *ExportMessagesResponse_Item) String() string {
 func (*ExportMessagesResponse_Item) ProtoMessage() {}
 
 func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[52]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4621,7 +4757,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_kith_api_v1_messages_proto_msgTypes[53]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +4769,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_messages_proto_msgTypes[53]
+	mi := &file_kith_api_v1_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +4782,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{34, 0}
+	return file_kith_api_v1_messages_proto_rawDescGZIP(), []int{36, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -4712,7 +4848,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12.\n" +
 	"\acontent\x18\x04 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x12\x16\n" +
-	"\x06system\x18\x05 \x01(\bR\x06system\"\xf4\x03\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\xa2\x04\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4726,8 +4862,17 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x120\n" +
 	"\x06markup\x18\b \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12%\n" +
 	"\x03via\x18B \x01(\v2\x13.kith.api.v1.ViaBotR\x03via\x12\"\n" +
-	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\x12\x14\n" +
-	"\x05epoch\x18x \x01(\tR\x05epoch\"\x8e\x01\n" +
+	"\rlast_seen_seq\x18\t \x01(\x04R\vlastSeenSeq\x12,\n" +
+	"\x04push\x18\n" +
+	" \x01(\v2\x18.kith.api.v1.PushContentR\x04push\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"b\n" +
+	"\vPushContent\x12\x14\n" +
+	"\x05title\x18\x01 \x01(\tR\x05title\x12\x12\n" +
+	"\x04body\x18\x02 \x01(\tR\x04body\x12)\n" +
+	"\x04data\x18\x03 \x03(\v2\x15.kith.api.v1.PushDataR\x04data\"2\n" +
+	"\bPushData\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x8e\x01\n" +
 	"\x06ViaBot\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x120\n" +
 	"\x06markup\x18\x02 \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\x1d\n" +
@@ -5012,7 +5157,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
-	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\x8a\x05\n" +
+	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xb8\x05\n" +
 	"\vMessageSent\x12.\n" +
 	"\acontent\x18\x01 \x01(\v2\x14.kith.api.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -5032,7 +5177,8 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x06silent\x18\x0e \x01(\bR\x06silent\x120\n" +
 	"\x06markup\x18\x0f \x01(\v2\x18.kith.api.v1.ReplyMarkupR\x06markup\x12\x17\n" +
 	"\avia_bot\x18\x10 \x01(\tR\x06viaBot\x121\n" +
-	"\bimported\x18\x11 \x01(\v2\x15.kith.api.v1.ImportedR\bimported\"\x8b\x01\n" +
+	"\bimported\x18\x11 \x01(\v2\x15.kith.api.v1.ImportedR\bimported\x12,\n" +
+	"\x04push\x18\x12 \x01(\v2\x18.kith.api.v1.PushContentR\x04push\"\x8b\x01\n" +
 	"\bImported\x12\x1f\n" +
 	"\vauthor_name\x18\x01 \x01(\tR\n" +
 	"authorName\x12\x16\n" +
@@ -5106,7 +5252,7 @@ func file_kith_api_v1_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_kith_api_v1_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_kith_api_v1_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_kith_api_v1_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_kith_api_v1_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                   // 0: kith.api.v1.Readers.Kind
 	(CallRecord_Outcome)(0),             // 1: kith.api.v1.CallRecord.Outcome
@@ -5114,147 +5260,152 @@ var file_kith_api_v1_messages_proto_goTypes = []any{
 	(*ExportMessagesRequest)(nil),       // 3: kith.api.v1.ExportMessagesRequest
 	(*ExportMessagesResponse)(nil),      // 4: kith.api.v1.ExportMessagesResponse
 	(*SendRequest)(nil),                 // 5: kith.api.v1.SendRequest
-	(*ViaBot)(nil),                      // 6: kith.api.v1.ViaBot
-	(*Readers)(nil),                     // 7: kith.api.v1.Readers
-	(*FileSource)(nil),                  // 8: kith.api.v1.FileSource
-	(*SendResponse)(nil),                // 9: kith.api.v1.SendResponse
-	(*Reply)(nil),                       // 10: kith.api.v1.Reply
-	(*ForwardRequest)(nil),              // 11: kith.api.v1.ForwardRequest
-	(*ForwardResponse)(nil),             // 12: kith.api.v1.ForwardResponse
-	(*EditRequest)(nil),                 // 13: kith.api.v1.EditRequest
-	(*EditResponse)(nil),                // 14: kith.api.v1.EditResponse
-	(*RevokeRequest)(nil),               // 15: kith.api.v1.RevokeRequest
-	(*RevokeResponse)(nil),              // 16: kith.api.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),        // 17: kith.api.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil),       // 18: kith.api.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),               // 19: kith.api.v1.DeleteRequest
-	(*DeleteResponse)(nil),              // 20: kith.api.v1.DeleteResponse
-	(*ClearHistoryRequest)(nil),         // 21: kith.api.v1.ClearHistoryRequest
-	(*ClearHistoryResponse)(nil),        // 22: kith.api.v1.ClearHistoryResponse
-	(*HistoryRequest)(nil),              // 23: kith.api.v1.HistoryRequest
-	(*HistoryResponse)(nil),             // 24: kith.api.v1.HistoryResponse
-	(*Content)(nil),                     // 25: kith.api.v1.Content
-	(*CallRecord)(nil),                  // 26: kith.api.v1.CallRecord
-	(*Invoice)(nil),                     // 27: kith.api.v1.Invoice
-	(*LabeledPrice)(nil),                // 28: kith.api.v1.LabeledPrice
-	(*PaymentReceipt)(nil),              // 29: kith.api.v1.PaymentReceipt
-	(*Encrypted)(nil),                   // 30: kith.api.v1.Encrypted
-	(*Text)(nil),                        // 31: kith.api.v1.Text
-	(*TextEntity)(nil),                  // 32: kith.api.v1.TextEntity
-	(*Media)(nil),                       // 33: kith.api.v1.Media
-	(*Image)(nil),                       // 34: kith.api.v1.Image
-	(*Voice)(nil),                       // 35: kith.api.v1.Voice
-	(*Video)(nil),                       // 36: kith.api.v1.Video
-	(*Album)(nil),                       // 37: kith.api.v1.Album
-	(*Post)(nil),                        // 38: kith.api.v1.Post
-	(*SharedPost)(nil),                  // 39: kith.api.v1.SharedPost
-	(*File)(nil),                        // 40: kith.api.v1.File
-	(*AudioTags)(nil),                   // 41: kith.api.v1.AudioTags
-	(*Sticker)(nil),                     // 42: kith.api.v1.Sticker
-	(*Link)(nil),                        // 43: kith.api.v1.Link
-	(*Location)(nil),                    // 44: kith.api.v1.Location
-	(*LiveLocation)(nil),                // 45: kith.api.v1.LiveLocation
-	(*Contact)(nil),                     // 46: kith.api.v1.Contact
-	(*Custom)(nil),                      // 47: kith.api.v1.Custom
-	(*Forwarded)(nil),                   // 48: kith.api.v1.Forwarded
-	(*MessageSent)(nil),                 // 49: kith.api.v1.MessageSent
-	(*Imported)(nil),                    // 50: kith.api.v1.Imported
-	(*Generated)(nil),                   // 51: kith.api.v1.Generated
-	(*MessageEdited)(nil),               // 52: kith.api.v1.MessageEdited
-	(*MessageRevoked)(nil),              // 53: kith.api.v1.MessageRevoked
-	(*MessagesExpired)(nil),             // 54: kith.api.v1.MessagesExpired
-	(*ExportMessagesResponse_Item)(nil), // 55: kith.api.v1.ExportMessagesResponse.Item
-	(*Album_Item)(nil),                  // 56: kith.api.v1.Album.Item
-	(*ReplyMarkup)(nil),                 // 57: kith.api.v1.ReplyMarkup
-	(*Event)(nil),                       // 58: kith.api.v1.Event
+	(*PushContent)(nil),                 // 6: kith.api.v1.PushContent
+	(*PushData)(nil),                    // 7: kith.api.v1.PushData
+	(*ViaBot)(nil),                      // 8: kith.api.v1.ViaBot
+	(*Readers)(nil),                     // 9: kith.api.v1.Readers
+	(*FileSource)(nil),                  // 10: kith.api.v1.FileSource
+	(*SendResponse)(nil),                // 11: kith.api.v1.SendResponse
+	(*Reply)(nil),                       // 12: kith.api.v1.Reply
+	(*ForwardRequest)(nil),              // 13: kith.api.v1.ForwardRequest
+	(*ForwardResponse)(nil),             // 14: kith.api.v1.ForwardResponse
+	(*EditRequest)(nil),                 // 15: kith.api.v1.EditRequest
+	(*EditResponse)(nil),                // 16: kith.api.v1.EditResponse
+	(*RevokeRequest)(nil),               // 17: kith.api.v1.RevokeRequest
+	(*RevokeResponse)(nil),              // 18: kith.api.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),        // 19: kith.api.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),       // 20: kith.api.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),               // 21: kith.api.v1.DeleteRequest
+	(*DeleteResponse)(nil),              // 22: kith.api.v1.DeleteResponse
+	(*ClearHistoryRequest)(nil),         // 23: kith.api.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),        // 24: kith.api.v1.ClearHistoryResponse
+	(*HistoryRequest)(nil),              // 25: kith.api.v1.HistoryRequest
+	(*HistoryResponse)(nil),             // 26: kith.api.v1.HistoryResponse
+	(*Content)(nil),                     // 27: kith.api.v1.Content
+	(*CallRecord)(nil),                  // 28: kith.api.v1.CallRecord
+	(*Invoice)(nil),                     // 29: kith.api.v1.Invoice
+	(*LabeledPrice)(nil),                // 30: kith.api.v1.LabeledPrice
+	(*PaymentReceipt)(nil),              // 31: kith.api.v1.PaymentReceipt
+	(*Encrypted)(nil),                   // 32: kith.api.v1.Encrypted
+	(*Text)(nil),                        // 33: kith.api.v1.Text
+	(*TextEntity)(nil),                  // 34: kith.api.v1.TextEntity
+	(*Media)(nil),                       // 35: kith.api.v1.Media
+	(*Image)(nil),                       // 36: kith.api.v1.Image
+	(*Voice)(nil),                       // 37: kith.api.v1.Voice
+	(*Video)(nil),                       // 38: kith.api.v1.Video
+	(*Album)(nil),                       // 39: kith.api.v1.Album
+	(*Post)(nil),                        // 40: kith.api.v1.Post
+	(*SharedPost)(nil),                  // 41: kith.api.v1.SharedPost
+	(*File)(nil),                        // 42: kith.api.v1.File
+	(*AudioTags)(nil),                   // 43: kith.api.v1.AudioTags
+	(*Sticker)(nil),                     // 44: kith.api.v1.Sticker
+	(*Link)(nil),                        // 45: kith.api.v1.Link
+	(*Location)(nil),                    // 46: kith.api.v1.Location
+	(*LiveLocation)(nil),                // 47: kith.api.v1.LiveLocation
+	(*Contact)(nil),                     // 48: kith.api.v1.Contact
+	(*Custom)(nil),                      // 49: kith.api.v1.Custom
+	(*Forwarded)(nil),                   // 50: kith.api.v1.Forwarded
+	(*MessageSent)(nil),                 // 51: kith.api.v1.MessageSent
+	(*Imported)(nil),                    // 52: kith.api.v1.Imported
+	(*Generated)(nil),                   // 53: kith.api.v1.Generated
+	(*MessageEdited)(nil),               // 54: kith.api.v1.MessageEdited
+	(*MessageRevoked)(nil),              // 55: kith.api.v1.MessageRevoked
+	(*MessagesExpired)(nil),             // 56: kith.api.v1.MessagesExpired
+	(*ExportMessagesResponse_Item)(nil), // 57: kith.api.v1.ExportMessagesResponse.Item
+	(*Album_Item)(nil),                  // 58: kith.api.v1.Album.Item
+	(*ReplyMarkup)(nil),                 // 59: kith.api.v1.ReplyMarkup
+	(*Event)(nil),                       // 60: kith.api.v1.Event
 }
 var file_kith_api_v1_messages_proto_depIdxs = []int32{
-	55, // 0: kith.api.v1.ExportMessagesResponse.messages:type_name -> kith.api.v1.ExportMessagesResponse.Item
-	25, // 1: kith.api.v1.SendRequest.content:type_name -> kith.api.v1.Content
-	10, // 2: kith.api.v1.SendRequest.reply:type_name -> kith.api.v1.Reply
-	7,  // 3: kith.api.v1.SendRequest.readers:type_name -> kith.api.v1.Readers
-	8,  // 4: kith.api.v1.SendRequest.file_source:type_name -> kith.api.v1.FileSource
-	57, // 5: kith.api.v1.SendRequest.markup:type_name -> kith.api.v1.ReplyMarkup
-	6,  // 6: kith.api.v1.SendRequest.via:type_name -> kith.api.v1.ViaBot
-	57, // 7: kith.api.v1.ViaBot.markup:type_name -> kith.api.v1.ReplyMarkup
-	0,  // 8: kith.api.v1.Readers.kind:type_name -> kith.api.v1.Readers.Kind
-	25, // 9: kith.api.v1.EditRequest.content:type_name -> kith.api.v1.Content
-	57, // 10: kith.api.v1.EditRequest.markup:type_name -> kith.api.v1.ReplyMarkup
-	58, // 11: kith.api.v1.HistoryResponse.events:type_name -> kith.api.v1.Event
-	31, // 12: kith.api.v1.Content.text:type_name -> kith.api.v1.Text
-	34, // 13: kith.api.v1.Content.image:type_name -> kith.api.v1.Image
-	35, // 14: kith.api.v1.Content.voice:type_name -> kith.api.v1.Voice
-	36, // 15: kith.api.v1.Content.video:type_name -> kith.api.v1.Video
-	40, // 16: kith.api.v1.Content.file:type_name -> kith.api.v1.File
-	42, // 17: kith.api.v1.Content.sticker:type_name -> kith.api.v1.Sticker
-	43, // 18: kith.api.v1.Content.link:type_name -> kith.api.v1.Link
-	44, // 19: kith.api.v1.Content.location:type_name -> kith.api.v1.Location
-	46, // 20: kith.api.v1.Content.contact:type_name -> kith.api.v1.Contact
-	47, // 21: kith.api.v1.Content.custom:type_name -> kith.api.v1.Custom
-	37, // 22: kith.api.v1.Content.album:type_name -> kith.api.v1.Album
-	45, // 23: kith.api.v1.Content.live:type_name -> kith.api.v1.LiveLocation
-	38, // 24: kith.api.v1.Content.post:type_name -> kith.api.v1.Post
-	39, // 25: kith.api.v1.Content.shared_post:type_name -> kith.api.v1.SharedPost
-	30, // 26: kith.api.v1.Content.encrypted:type_name -> kith.api.v1.Encrypted
-	27, // 27: kith.api.v1.Content.invoice:type_name -> kith.api.v1.Invoice
-	29, // 28: kith.api.v1.Content.payment_receipt:type_name -> kith.api.v1.PaymentReceipt
-	26, // 29: kith.api.v1.Content.call:type_name -> kith.api.v1.CallRecord
-	1,  // 30: kith.api.v1.CallRecord.outcome:type_name -> kith.api.v1.CallRecord.Outcome
-	34, // 31: kith.api.v1.Invoice.photo:type_name -> kith.api.v1.Image
-	28, // 32: kith.api.v1.Invoice.prices:type_name -> kith.api.v1.LabeledPrice
-	32, // 33: kith.api.v1.Text.entities:type_name -> kith.api.v1.TextEntity
-	43, // 34: kith.api.v1.Text.preview:type_name -> kith.api.v1.Link
-	33, // 35: kith.api.v1.Image.media:type_name -> kith.api.v1.Media
-	32, // 36: kith.api.v1.Image.caption_entities:type_name -> kith.api.v1.TextEntity
-	33, // 37: kith.api.v1.Voice.media:type_name -> kith.api.v1.Media
-	32, // 38: kith.api.v1.Voice.caption_entities:type_name -> kith.api.v1.TextEntity
-	33, // 39: kith.api.v1.Video.media:type_name -> kith.api.v1.Media
-	34, // 40: kith.api.v1.Video.poster:type_name -> kith.api.v1.Image
-	32, // 41: kith.api.v1.Video.caption_entities:type_name -> kith.api.v1.TextEntity
-	56, // 42: kith.api.v1.Album.items:type_name -> kith.api.v1.Album.Item
-	32, // 43: kith.api.v1.Album.caption_entities:type_name -> kith.api.v1.TextEntity
-	31, // 44: kith.api.v1.Post.text:type_name -> kith.api.v1.Text
-	56, // 45: kith.api.v1.Post.items:type_name -> kith.api.v1.Album.Item
-	43, // 46: kith.api.v1.Post.link:type_name -> kith.api.v1.Link
-	33, // 47: kith.api.v1.File.media:type_name -> kith.api.v1.Media
-	32, // 48: kith.api.v1.File.caption_entities:type_name -> kith.api.v1.TextEntity
-	41, // 49: kith.api.v1.File.audio:type_name -> kith.api.v1.AudioTags
-	33, // 50: kith.api.v1.Sticker.media:type_name -> kith.api.v1.Media
-	33, // 51: kith.api.v1.Link.media:type_name -> kith.api.v1.Media
-	25, // 52: kith.api.v1.MessageSent.content:type_name -> kith.api.v1.Content
-	49, // 53: kith.api.v1.MessageSent.replied:type_name -> kith.api.v1.MessageSent
-	48, // 54: kith.api.v1.MessageSent.forwarded:type_name -> kith.api.v1.Forwarded
-	51, // 55: kith.api.v1.MessageSent.generated:type_name -> kith.api.v1.Generated
-	57, // 56: kith.api.v1.MessageSent.markup:type_name -> kith.api.v1.ReplyMarkup
-	50, // 57: kith.api.v1.MessageSent.imported:type_name -> kith.api.v1.Imported
-	2,  // 58: kith.api.v1.Generated.ending:type_name -> kith.api.v1.Generated.Ending
-	49, // 59: kith.api.v1.MessageEdited.message:type_name -> kith.api.v1.MessageSent
-	25, // 60: kith.api.v1.ExportMessagesResponse.Item.content:type_name -> kith.api.v1.Content
-	34, // 61: kith.api.v1.Album.Item.image:type_name -> kith.api.v1.Image
-	36, // 62: kith.api.v1.Album.Item.video:type_name -> kith.api.v1.Video
-	5,  // 63: kith.api.v1.Messages.Send:input_type -> kith.api.v1.SendRequest
-	13, // 64: kith.api.v1.Messages.Edit:input_type -> kith.api.v1.EditRequest
-	15, // 65: kith.api.v1.Messages.Revoke:input_type -> kith.api.v1.RevokeRequest
-	19, // 66: kith.api.v1.Messages.Delete:input_type -> kith.api.v1.DeleteRequest
-	21, // 67: kith.api.v1.Messages.ClearHistory:input_type -> kith.api.v1.ClearHistoryRequest
-	11, // 68: kith.api.v1.Messages.Forward:input_type -> kith.api.v1.ForwardRequest
-	17, // 69: kith.api.v1.Messages.Limits:input_type -> kith.api.v1.MessageLimitsRequest
-	23, // 70: kith.api.v1.Messages.History:input_type -> kith.api.v1.HistoryRequest
-	3,  // 71: kith.api.v1.Messages.Export:input_type -> kith.api.v1.ExportMessagesRequest
-	9,  // 72: kith.api.v1.Messages.Send:output_type -> kith.api.v1.SendResponse
-	14, // 73: kith.api.v1.Messages.Edit:output_type -> kith.api.v1.EditResponse
-	16, // 74: kith.api.v1.Messages.Revoke:output_type -> kith.api.v1.RevokeResponse
-	20, // 75: kith.api.v1.Messages.Delete:output_type -> kith.api.v1.DeleteResponse
-	22, // 76: kith.api.v1.Messages.ClearHistory:output_type -> kith.api.v1.ClearHistoryResponse
-	12, // 77: kith.api.v1.Messages.Forward:output_type -> kith.api.v1.ForwardResponse
-	18, // 78: kith.api.v1.Messages.Limits:output_type -> kith.api.v1.MessageLimitsResponse
-	24, // 79: kith.api.v1.Messages.History:output_type -> kith.api.v1.HistoryResponse
-	4,  // 80: kith.api.v1.Messages.Export:output_type -> kith.api.v1.ExportMessagesResponse
-	72, // [72:81] is the sub-list for method output_type
-	63, // [63:72] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	57, // 0: kith.api.v1.ExportMessagesResponse.messages:type_name -> kith.api.v1.ExportMessagesResponse.Item
+	27, // 1: kith.api.v1.SendRequest.content:type_name -> kith.api.v1.Content
+	12, // 2: kith.api.v1.SendRequest.reply:type_name -> kith.api.v1.Reply
+	9,  // 3: kith.api.v1.SendRequest.readers:type_name -> kith.api.v1.Readers
+	10, // 4: kith.api.v1.SendRequest.file_source:type_name -> kith.api.v1.FileSource
+	59, // 5: kith.api.v1.SendRequest.markup:type_name -> kith.api.v1.ReplyMarkup
+	8,  // 6: kith.api.v1.SendRequest.via:type_name -> kith.api.v1.ViaBot
+	6,  // 7: kith.api.v1.SendRequest.push:type_name -> kith.api.v1.PushContent
+	7,  // 8: kith.api.v1.PushContent.data:type_name -> kith.api.v1.PushData
+	59, // 9: kith.api.v1.ViaBot.markup:type_name -> kith.api.v1.ReplyMarkup
+	0,  // 10: kith.api.v1.Readers.kind:type_name -> kith.api.v1.Readers.Kind
+	27, // 11: kith.api.v1.EditRequest.content:type_name -> kith.api.v1.Content
+	59, // 12: kith.api.v1.EditRequest.markup:type_name -> kith.api.v1.ReplyMarkup
+	60, // 13: kith.api.v1.HistoryResponse.events:type_name -> kith.api.v1.Event
+	33, // 14: kith.api.v1.Content.text:type_name -> kith.api.v1.Text
+	36, // 15: kith.api.v1.Content.image:type_name -> kith.api.v1.Image
+	37, // 16: kith.api.v1.Content.voice:type_name -> kith.api.v1.Voice
+	38, // 17: kith.api.v1.Content.video:type_name -> kith.api.v1.Video
+	42, // 18: kith.api.v1.Content.file:type_name -> kith.api.v1.File
+	44, // 19: kith.api.v1.Content.sticker:type_name -> kith.api.v1.Sticker
+	45, // 20: kith.api.v1.Content.link:type_name -> kith.api.v1.Link
+	46, // 21: kith.api.v1.Content.location:type_name -> kith.api.v1.Location
+	48, // 22: kith.api.v1.Content.contact:type_name -> kith.api.v1.Contact
+	49, // 23: kith.api.v1.Content.custom:type_name -> kith.api.v1.Custom
+	39, // 24: kith.api.v1.Content.album:type_name -> kith.api.v1.Album
+	47, // 25: kith.api.v1.Content.live:type_name -> kith.api.v1.LiveLocation
+	40, // 26: kith.api.v1.Content.post:type_name -> kith.api.v1.Post
+	41, // 27: kith.api.v1.Content.shared_post:type_name -> kith.api.v1.SharedPost
+	32, // 28: kith.api.v1.Content.encrypted:type_name -> kith.api.v1.Encrypted
+	29, // 29: kith.api.v1.Content.invoice:type_name -> kith.api.v1.Invoice
+	31, // 30: kith.api.v1.Content.payment_receipt:type_name -> kith.api.v1.PaymentReceipt
+	28, // 31: kith.api.v1.Content.call:type_name -> kith.api.v1.CallRecord
+	1,  // 32: kith.api.v1.CallRecord.outcome:type_name -> kith.api.v1.CallRecord.Outcome
+	36, // 33: kith.api.v1.Invoice.photo:type_name -> kith.api.v1.Image
+	30, // 34: kith.api.v1.Invoice.prices:type_name -> kith.api.v1.LabeledPrice
+	34, // 35: kith.api.v1.Text.entities:type_name -> kith.api.v1.TextEntity
+	45, // 36: kith.api.v1.Text.preview:type_name -> kith.api.v1.Link
+	35, // 37: kith.api.v1.Image.media:type_name -> kith.api.v1.Media
+	34, // 38: kith.api.v1.Image.caption_entities:type_name -> kith.api.v1.TextEntity
+	35, // 39: kith.api.v1.Voice.media:type_name -> kith.api.v1.Media
+	34, // 40: kith.api.v1.Voice.caption_entities:type_name -> kith.api.v1.TextEntity
+	35, // 41: kith.api.v1.Video.media:type_name -> kith.api.v1.Media
+	36, // 42: kith.api.v1.Video.poster:type_name -> kith.api.v1.Image
+	34, // 43: kith.api.v1.Video.caption_entities:type_name -> kith.api.v1.TextEntity
+	58, // 44: kith.api.v1.Album.items:type_name -> kith.api.v1.Album.Item
+	34, // 45: kith.api.v1.Album.caption_entities:type_name -> kith.api.v1.TextEntity
+	33, // 46: kith.api.v1.Post.text:type_name -> kith.api.v1.Text
+	58, // 47: kith.api.v1.Post.items:type_name -> kith.api.v1.Album.Item
+	45, // 48: kith.api.v1.Post.link:type_name -> kith.api.v1.Link
+	35, // 49: kith.api.v1.File.media:type_name -> kith.api.v1.Media
+	34, // 50: kith.api.v1.File.caption_entities:type_name -> kith.api.v1.TextEntity
+	43, // 51: kith.api.v1.File.audio:type_name -> kith.api.v1.AudioTags
+	35, // 52: kith.api.v1.Sticker.media:type_name -> kith.api.v1.Media
+	35, // 53: kith.api.v1.Link.media:type_name -> kith.api.v1.Media
+	27, // 54: kith.api.v1.MessageSent.content:type_name -> kith.api.v1.Content
+	51, // 55: kith.api.v1.MessageSent.replied:type_name -> kith.api.v1.MessageSent
+	50, // 56: kith.api.v1.MessageSent.forwarded:type_name -> kith.api.v1.Forwarded
+	53, // 57: kith.api.v1.MessageSent.generated:type_name -> kith.api.v1.Generated
+	59, // 58: kith.api.v1.MessageSent.markup:type_name -> kith.api.v1.ReplyMarkup
+	52, // 59: kith.api.v1.MessageSent.imported:type_name -> kith.api.v1.Imported
+	6,  // 60: kith.api.v1.MessageSent.push:type_name -> kith.api.v1.PushContent
+	2,  // 61: kith.api.v1.Generated.ending:type_name -> kith.api.v1.Generated.Ending
+	51, // 62: kith.api.v1.MessageEdited.message:type_name -> kith.api.v1.MessageSent
+	27, // 63: kith.api.v1.ExportMessagesResponse.Item.content:type_name -> kith.api.v1.Content
+	36, // 64: kith.api.v1.Album.Item.image:type_name -> kith.api.v1.Image
+	38, // 65: kith.api.v1.Album.Item.video:type_name -> kith.api.v1.Video
+	5,  // 66: kith.api.v1.Messages.Send:input_type -> kith.api.v1.SendRequest
+	15, // 67: kith.api.v1.Messages.Edit:input_type -> kith.api.v1.EditRequest
+	17, // 68: kith.api.v1.Messages.Revoke:input_type -> kith.api.v1.RevokeRequest
+	21, // 69: kith.api.v1.Messages.Delete:input_type -> kith.api.v1.DeleteRequest
+	23, // 70: kith.api.v1.Messages.ClearHistory:input_type -> kith.api.v1.ClearHistoryRequest
+	13, // 71: kith.api.v1.Messages.Forward:input_type -> kith.api.v1.ForwardRequest
+	19, // 72: kith.api.v1.Messages.Limits:input_type -> kith.api.v1.MessageLimitsRequest
+	25, // 73: kith.api.v1.Messages.History:input_type -> kith.api.v1.HistoryRequest
+	3,  // 74: kith.api.v1.Messages.Export:input_type -> kith.api.v1.ExportMessagesRequest
+	11, // 75: kith.api.v1.Messages.Send:output_type -> kith.api.v1.SendResponse
+	16, // 76: kith.api.v1.Messages.Edit:output_type -> kith.api.v1.EditResponse
+	18, // 77: kith.api.v1.Messages.Revoke:output_type -> kith.api.v1.RevokeResponse
+	22, // 78: kith.api.v1.Messages.Delete:output_type -> kith.api.v1.DeleteResponse
+	24, // 79: kith.api.v1.Messages.ClearHistory:output_type -> kith.api.v1.ClearHistoryResponse
+	14, // 80: kith.api.v1.Messages.Forward:output_type -> kith.api.v1.ForwardResponse
+	20, // 81: kith.api.v1.Messages.Limits:output_type -> kith.api.v1.MessageLimitsResponse
+	26, // 82: kith.api.v1.Messages.History:output_type -> kith.api.v1.HistoryResponse
+	4,  // 83: kith.api.v1.Messages.Export:output_type -> kith.api.v1.ExportMessagesResponse
+	75, // [75:84] is the sub-list for method output_type
+	66, // [66:75] is the sub-list for method input_type
+	66, // [66:66] is the sub-list for extension type_name
+	66, // [66:66] is the sub-list for extension extendee
+	0,  // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_messages_proto_init() }
@@ -5264,13 +5415,13 @@ func file_kith_api_v1_messages_proto_init() {
 	}
 	file_kith_api_v1_common_proto_init()
 	file_kith_api_v1_markup_proto_init()
-	file_kith_api_v1_messages_proto_msgTypes[20].OneofWrappers = []any{
+	file_kith_api_v1_messages_proto_msgTypes[22].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_kith_api_v1_messages_proto_msgTypes[22].OneofWrappers = []any{
+	file_kith_api_v1_messages_proto_msgTypes[24].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -5290,7 +5441,7 @@ func file_kith_api_v1_messages_proto_init() {
 		(*Content_PaymentReceipt)(nil),
 		(*Content_Call)(nil),
 	}
-	file_kith_api_v1_messages_proto_msgTypes[53].OneofWrappers = []any{
+	file_kith_api_v1_messages_proto_msgTypes[55].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -5300,7 +5451,7 @@ func file_kith_api_v1_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_messages_proto_rawDesc), len(file_kith_api_v1_messages_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   54,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1998,7 +1998,7 @@ var PushGet = Method[GetPushRequest, GetPushResponse]{MethodInfo{Name: "Push.Get
 
 // PushRegister stores a push token for the calling device, replacing any previous token. It fails with
 // `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
-// the provider is not configured.
+// the provider is not configured. A server key has no device, and gets `push_requires_device`.
 //
 // The token is deleted when:
 //   - the device signs in again, is signed out or is forgotten
@@ -3430,6 +3430,8 @@ func NewEventBody(eventType uint32) proto.Message {
 		return new(ImportChanged)
 	case 1409:
 		return new(ImportClaimsChanged)
+	case 1440:
+		return new(MessagesUnread)
 	}
 	return nil
 }

@@ -2049,7 +2049,7 @@ export interface Methods {
   /**
    * Register stores a push token for the calling device, replacing any previous token. It fails with
    * `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
-   * the provider is not configured.
+   * the provider is not configured. A server key has no device, and gets `push_requires_device`.
    *
    * The token is deleted when:
    * - the device signs in again, is signed out or is forgotten
@@ -3005,6 +3005,7 @@ export interface Events {
   AccountLimitChanged: AccountLimitChanged;
   AppsRefreshDue: AppsRefreshDue;
   AppDeletionDue: AppDeletionDue;
+  MessagesUnread: MessagesUnread;
   ContactChanged: ContactChanged;
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
@@ -3014,6 +3015,41 @@ export interface Events {
   PersonBlocked: PersonBlocked;
   PersonUnblocked: PersonUnblocked;
   ProfileChanged: ProfileChanged;
+}
+
+/** The event in a WebhookEvent of each type. */
+export interface WebhookEvents {
+  'message.sent': 'MessageSent';
+  'message.edited': 'MessageEdited';
+  'message.revoked': 'MessageRevoked';
+  'messages.expired': 'MessagesExpired';
+  'channel.created': 'ChannelCreated';
+  'channel.changed': 'ChannelChanged';
+  'direct.opened': 'DirectOpened';
+  'group.created': 'GroupCreated';
+  'member.joined': 'MemberJoined';
+  'member.left': 'MemberLeft';
+  'member.removed': 'MemberRemoved';
+  'role.changed': 'RoleChanged';
+  'group.changed': 'GroupChanged';
+  'group.dissolved': 'GroupDissolved';
+  'members.joined': 'MembersJoined';
+  'album.changed': 'AlbumChanged';
+  'meetup.changed': 'MeetupChanged';
+  'post.changed': 'PostChanged';
+  'tribe.founded': 'TribeFounded';
+  'tribe.changed': 'TribeChanged';
+  'tribe.dissolving': 'TribeDissolving';
+  'tribe.restored': 'TribeRestored';
+  'account.erased': 'AccountErased';
+  'account.idle': 'AccountIdle';
+  'audit.checkpoint.signed': 'AuditCheckpointSigned';
+  'incident.published': 'IncidentPublished';
+  'case.queued': 'CaseQueued';
+  'case.deadline.alert': 'CaseDeadlineAlert';
+  'sanction.imposed': 'SanctionImposed';
+  'sanction.lifted': 'SanctionLifted';
+  'messages.unread': 'MessagesUnread';
 }
 
 /** Signals are pushed and never stored. They may be lost. */
@@ -3470,12 +3506,33 @@ export interface SendRequest {
    * conversation marks all.
    */
   last_seen_seq?: number;
+  /** The message's push notification. It requires a server key (`push_content_requires_key`), and an unencrypted chat. */
+  push?: PushContent;
   /**
    * Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
    * backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
    * lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
    */
   epoch?: string;
+}
+
+/**
+ * PushContent customizes a message's push notification. Recipients who have restricted previews, or have not accepted
+ * the message request, get none of it. It is a part of the message, so everyone who can read the message can read it.
+ */
+export interface PushContent {
+  /** Replaces the name of the sender or group. Up to 100 characters, of which 40 are pushed. */
+  title?: string;
+  /** Replaces the message's text. Up to 500 characters, of which 200 are pushed. */
+  body?: string;
+  /** Values for your app's code, such as a screen to open. Keys are unique, and the list takes up to 1,024 bytes as JSON. */
+  data?: PushData[];
+}
+
+/** PushData is one entry of a push notification's data. */
+export interface PushData {
+  key?: string;
+  value?: string;
 }
 
 /**
@@ -3531,7 +3588,7 @@ export interface SendResponse {
   /** Unix milliseconds. */
   at?: number;
   /**
-   * Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+   * Whether the app's pre-send check changed the content. The MessageSent event has the new content. The reply
    * does not repeat it, because a stored reply must not outlive a revoked text.
    */
   rewritten?: boolean;
@@ -4103,6 +4160,8 @@ export interface MessageSent {
   via_bot?: string;
   /** Set if the message was imported from another service. */
   imported?: Imported;
+  /** As in SendRequest. Forwarded copies have none, and an edit of the text removes it. */
+  push?: PushContent;
 }
 
 /** Imported marks a message from an import. Clients must label such messages, because the server cannot verify them. */
@@ -14649,6 +14708,105 @@ export interface SearchMemberDirectoryResponse {
   people?: PersonItem[];
   /** Pass it with the same words for the next page. Empty on the last page. A page with a cursor can be short or empty. */
   cursor?: string;
+}
+
+/** A WebhookEvent is the JSON body of a request that delivers an event to your webhook. */
+export interface WebhookEvent {
+  /** The name of the event, such as "message.sent" for MessageSent. */
+  type?: string;
+  /** When the event happened, in RFC 3339 format. */
+  timestamp?: string;
+  data?: WebhookEventData;
+}
+
+export interface WebhookEventData {
+  tenant?: string;
+  /** Set for conversation events and MessagesUnread. */
+  conversation_id?: number;
+  /** Set for account and sanction events, and MessagesUnread. */
+  user_id?: string;
+  /** The users of a direct conversation who did not receive the event. Never reveal it to the sender. */
+  hidden_from?: string[];
+  /** Set with `conversation_id`. */
+  in?: WebhookSetting;
+  event?: Event;
+}
+
+/**
+ * A MessageCheck is the JSON body of a request that lets your webhook accept, refuse or rewrite what a user
+ * wrote. Respond with a MessageCheckResult.
+ */
+export interface MessageCheck {
+  /** Always "message.check". */
+  type?: string;
+  /** The current time, in RFC 3339 format. */
+  timestamp?: string;
+  data?: MessageCheckData;
+}
+
+export interface MessageCheckData {
+  tenant?: string;
+  /** Absent outside a conversation, such as for a profile. */
+  conversation_id?: number;
+  /** The author. It is empty if a server key acts as the tenant. */
+  user_id?: string;
+  /** Set if an existing message is edited. */
+  seq?: number;
+  /** The API method, such as "Profiles.Change". Absent for a new or edited message. */
+  method?: string;
+  /** Set with `conversation_id`. */
+  in?: WebhookSetting;
+  /** The message. For other text, a text message with one line for each field. */
+  content?: Content;
+  /** Every non-empty text that can be rewritten. */
+  texts?: CheckedText[];
+  /** Whether a server key made the call, as a user or as the tenant. */
+  server_key?: boolean;
+}
+
+/** A CheckedText is one text field of a call. */
+export interface CheckedText {
+  /** Its path in the method's request, such as "content.image.caption" or "options[1]". */
+  field?: string;
+  text?: string;
+}
+
+/**
+ * A MessageCheckResult is the JSON response to a MessageCheck. An empty one accepts the text unchanged. If it has an
+ * unknown field, or a replacement is invalid, the user's call fails with `message_rewrite_invalid`.
+ */
+export interface MessageCheckResult {
+  refused?: boolean;
+  /** For a refusal, up to 200 characters to show to the user. */
+  reason?: string;
+  /** Replacements for the request's `texts`, which cannot be empty. Unchanged texts can be omitted. */
+  texts?: CheckedText[];
+}
+
+/**
+ * MessagesUnread tells the tenant's webhook that a user has left a chat's messages unread for `unread_webhook_delay`.
+ * It is not sent again for that chat until the user has read those messages. Clients can ignore it.
+ */
+export interface MessagesUnread {
+  conversation_id?: number;
+  /** The chat's unread count at delivery time. Only the webhook receives it. */
+  unread?: number;
+  /**
+   * The last unread MessageSent that is not from a blocked user. Only the webhook receives it. It is absent for a
+   * message request or a discreet chat, whose text must not appear in notifications.
+   */
+  last?: Event;
+}
+
+/** A WebhookSetting describes where a message was posted and who can read it. */
+export interface WebhookSetting {
+  type?: ConversationType;
+  /** A thread's tribe or page, or a group's tribe. */
+  parent_id?: number;
+  /** For a thread, the seq of its post. */
+  post?: number;
+  /** Who can read the post. For a thread, this refers to its parent post. */
+  readers?: ReadersKind;
 }
 
 export interface SaveContactRequest {

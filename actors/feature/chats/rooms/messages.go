@@ -52,12 +52,8 @@ func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, err
 		return nil, err
 	}
 	spend(tx, req.Priority)
-	content, err := conversation.PreSend(tx, req.Content, 0)
-	if err != nil {
-		return nil, err
-	}
 	tx.CountMessage()
-	tx.Signal(&pb.RoomMessage{UserId: me.UserId, Content: content, Priority: req.Priority, Role: staffRank(me.Role)})
+	tx.Signal(&pb.RoomMessage{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: staffRank(me.Role)})
 	return &pb.SendToRoomResponse{}, nil
 }
 

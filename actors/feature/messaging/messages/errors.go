@@ -4,6 +4,8 @@ import "kith.example/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errPushContentRequiresKey = entity.DefineError(entity.Denied, "push_content_requires_key",
+		"only the app's server can set the push notification of a message")
 	errMessageExportDisabled = entity.DefineError(entity.Denied, "message_export_disabled",
 		"this app's backend cannot read messages; turn on backend_reads_messages")
 	errDailyForwardLimitReached = entity.DefineError(entity.TooLarge, "daily_forward_limit_reached",

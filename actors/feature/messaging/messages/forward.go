@@ -81,7 +81,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 			return nil, err
 		}
 	}
-	if contents, err = conversation.PreSendAll(tx, contents); err != nil {
+	if contents, err = conversation.CheckForwarded(tx, contents); err != nil {
 		return nil, err
 	}
 	for i, m := range lent.Messages {

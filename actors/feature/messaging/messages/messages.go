@@ -68,14 +68,14 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err := conversation.SetReply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
-	if message.Content, err = conversation.PreSend(tx, content, 0); err != nil {
+	if message.Push, err = acceptPush(tx, req.Push); err != nil {
 		return nil, err
 	}
 	seq, err := conversation.Publish(tx, message, req.Readers)
 	if source != nil && err == nil {
 		recordFileSource(tx, seq, source)
 	}
-	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli(), Rewritten: message.Content != content}, err
+	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli(), Rewritten: tx.IsRerun()}, err
 }
 
 // acceptKeyboard returns the keyboard of a bot's message. For an inline result, it also verifies the signature.
@@ -109,9 +109,6 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	}
 	content, err := acceptEdit(tx, req.Content, sent.Content)
 	if err != nil {
-		return nil, err
-	}
-	if content, err = conversation.PreSend(tx, content, req.Seq); err != nil {
 		return nil, err
 	}
 	seq := conversation.EditContent(tx, message, content)
@@ -152,9 +149,6 @@ func editAsBot(tx *entity.Tx, req *pb.EditRequest, message *entity.Event, sent *
 			return nil, err
 		}
 		if content, err = acceptEdit(tx, req.Content, sent.Content); err != nil {
-			return nil, err
-		}
-		if content, err = conversation.PreSend(tx, content, req.Seq); err != nil {
 			return nil, err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -24,6 +25,8 @@ const (
 const (
 	// maxNameChars limits a name in a notification, so that a fully escaped APNs payload fits in 4 KB.
 	maxNameChars = 40
+	// maxBodyBytesWithData limits the escaped body of a notification that also has up to 1 KB of data.
+	maxBodyBytesWithData = 900
 	// collapseKeyBytes encodes to 16 characters, within the 32 allowed in Web Push's Topic header.
 	collapseKeyBytes = 12
 	// mailboxTag is the tag of the notification for secret chats.
@@ -254,6 +257,9 @@ func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeek
 		}
 		out.Silent = todo.show.Silent || n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
 		out.Title, out.Body, phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
+		if n.Preview == pb.PushSettings_PREVIEW_UNSPECIFIED {
+			addPushContent(out, todo.show)
+		}
 		ttl = time.Duration(todo.show.TtlSeconds) * time.Second
 		if isPersonNotice(n) && n.Preview != pb.PushSettings_NOTHING {
 			out.UserId = todo.show.By
@@ -270,6 +276,26 @@ func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeek
 		out.Post = 0
 	}
 	return out, phrase, ttl
+}
+
+// addPushContent applies the title and data of a message's pb.PushContent to its notification.
+func addPushContent(out *pb.PushNotification, m *pb.PushPeekResponse_Message) {
+	out.Title = cmp.Or(m.Title, out.Title)
+	out.Data = m.Data
+	if len(out.Data) == 0 {
+		return
+	}
+	size := 0
+	for i, r := range out.Body {
+		size += utf8.RuneLen(r)
+		if strings.ContainsRune(`<>&"\`, r) {
+			size += len(`\u003c`) - 1
+		}
+		if size > maxBodyBytesWithData {
+			out.Body = out.Body[:i] + "…"
+			return
+		}
+	}
 }
 
 // composeForMailbox returns the notification for a secret chat. It bypasses the queue, whose timestamps could

@@ -133,6 +133,8 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		}) {
 			next.Text = found.text
 			next.Phrase = found.phrase
+			next.Title = oneLine(sent.Push.GetTitle(), maxNameChars)
+			next.Data = sent.Push.GetData()
 			next.TtlSeconds = ttlOf(v, me, e, sent.Content.GetLive())
 			all = append(all, next)
 		}
@@ -212,7 +214,10 @@ func readMessage(v *entity.View, seq uint64, scope entity.ReadScope) *pushable {
 		return nil
 	}
 	m := &pushable{event: e, sent: sent, originator: conversation.Originator(v, e)}
-	m.text, m.phrase = preview(sent.Content)
+	m.text = oneLine(sent.Push.GetBody(), maxTextChars)
+	if m.text == "" {
+		m.text, m.phrase = preview(sent.Content)
+	}
 	return m
 }
 
@@ -226,6 +231,8 @@ func requestCandidates(v *entity.View, me *pb.Member, scope entity.ReadScope, af
 	all := candidates(v, me, scope, first-1, first)
 	for _, m := range all {
 		m.Text = ""
+		m.Title = ""
+		m.Data = nil
 		m.Phrase = messageRequest
 		m.TtlSeconds = 0
 	}

@@ -35,6 +35,8 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	}
 	device := tx.Caller().Device
 	switch {
+	case tx.Caller().Key() != "":
+		return nil, errPushRequiresDevice
 	case !user.Consented(tx, purpose):
 		return nil, errPushConsentRequired
 	case !user.Devices.Has(tx, pb.DeviceKey{Device: device}):

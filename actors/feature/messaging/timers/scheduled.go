@@ -66,9 +66,6 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	if err := requireFiles(tx, row); err != nil {
 		return err
 	}
-	if row.Content, err = conversation.PreSend(tx, row.Content, 0); err != nil {
-		return err
-	}
 	return conversation.RequireContent(tx, row.Content) // Fail early. Rights are checked again at send time.
 }
 

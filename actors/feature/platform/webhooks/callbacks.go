@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -21,24 +22,43 @@ func callbackConsumer(id string) entity.Part {
 	return entity.ConsumedBy(entity.Consumer{Name: "callback" + id, Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}}})
 }
 
-// preSendFeatureMessage lets callbacks refuse the messages that features build, such as polls and live
-// locations. These refer to rows, so a request to rewrite one also refuses it.
-func preSendFeatureMessage(tx *entity.Tx, sent *pb.MessageSent) error {
-	if !conversation.NeedsPreSend(tx) || sent.Content.GetCall() != nil || conversation.Sendable(tx, sent.Content) {
+// hasCallbacks reports whether callbacks receive the conversation's messages. Their format cannot express
+// the audience of a post or a comment.
+func hasCallbacks(v entity.Viewer) bool {
+	t := cmp.Or(conversation.Of(v).GetParentType(), conversation.Of(v).GetType())
+	return t == pb.Conversation_DIRECT || t == pb.Conversation_GROUP || t == pb.Conversation_CHANNEL || t == pb.Conversation_ROOM
+}
+
+// newCallbackMessage returns a message from a user with its conversation and recipient filled in.
+func newCallbackMessage(v entity.Viewer, from string, seq uint64, c *pb.Content) *pb.CallbackMessage {
+	info := conversation.Of(v)
+	m := &pb.CallbackMessage{ConversationId: v.Self().ID, Type: info.GetType(), From: from, Seq: seq, Content: c}
+	if conversation.IsChatThread(v) {
+		m.Type = info.ParentType
+		m.ParentId = info.ParentId
+	}
+	if m.Type == pb.Conversation_DIRECT && from != "" {
+		if me, _ := conversation.Member(v, from); me != nil {
+			m.Peer = conversation.Peer(v, me).GetUserId()
+		}
+	}
+	return m
+}
+
+// preSendAddress returns the sender and recipient of a checked message, or nil if pre-send callbacks do not see it. As in
+// Easemob, they see only what clients send, and a scheduled message only when it is scheduled.
+func preSendAddress(tx *entity.Tx, seq uint64) *pb.CallbackMessage {
+	if tx.Self().Kind != pb.Kind_CONVERSATION || tx.IsTell() || tx.Caller().Key() != "" || !hasCallbacks(tx) {
 		return nil
 	}
-	content, err := conversation.PreSend(tx, sent.Content, 0)
-	if err == nil && content != sent.Content {
-		return conversation.ErrMessageRejected
-	}
-	return err
+	return newCallbackMessage(tx, tx.Caller().User, seq, nil)
 }
 
 // showCallback skips a message that has been revoked, because its revocation follows.
 func showCallback(v *entity.View, req *pb.ShowCallbackRequest) (*pb.ShowCallbackResponse, error) {
 	resp := &pb.ShowCallbackResponse{}
 	event := v.Event(req.Seq)
-	if event == nil || !conversation.HasCallbacks(v) {
+	if event == nil || !hasCallbacks(v) {
 		return resp, nil
 	}
 	switch body := event.Body.(type) {
@@ -46,14 +66,14 @@ func showCallback(v *entity.View, req *pb.ShowCallbackRequest) (*pb.ShowCallback
 		if body.Content == nil {
 			break
 		}
-		resp.Message = conversation.NewCallbackMessage(v, event.By, req.Seq, body.Content)
+		resp.Message = newCallbackMessage(v, event.By, req.Seq, body.Content)
 		resp.Message.At = event.At
 		if req.Recipients {
 			resp.Recipients = recipientsOf(v, event)
 		}
 	case *pb.MessageRevoked:
 		if original := v.Event(body.Seq); original != nil {
-			resp.Message = conversation.NewCallbackMessage(v, original.By, req.Seq, nil)
+			resp.Message = newCallbackMessage(v, original.By, req.Seq, nil)
 			resp.Message.At = event.At
 			resp.Message.RevokedSeq = body.Seq
 		}

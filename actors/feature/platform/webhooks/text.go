@@ -2,8 +2,8 @@ package webhooks
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -11,28 +11,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith.example/actors/conversation"
-	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
-
-// textCheckFor returns the hook that checks a command's shared text, or nil if it has none. It returns an
-// error if a public command has text without a (user_text) option.
-func textCheckFor(m *entity.Method) (entity.CommandHook, error) {
-	var errs []error
-	shared := false
-	for _, f := range textFields(m.New().ProtoReflect().Descriptor(), 0, map[textField]bool{}) {
-		shared = shared || f.use == pb.TextField_SHARED || f.use == pb.TextField_EMOJI
-		if f.use == 0 && m.IsPublic() {
-			errs = append(errs, fmt.Errorf("%s: the field %s in %s is not classified for the pre-send check; write [(kith.v1.user_text) = SHARED] "+
-				"if other users can read it, PRIVATE if they cannot, IN_MESSAGE if it becomes part of a message, or STRUCTURED if it is not free text",
-				m.Name, f.FullName(), f.ParentFile().Path()))
-		}
-	}
-	if !shared || errs != nil {
-		return nil, errors.Join(errs...)
-	}
-	return func(tx *entity.Tx, req proto.Message) error { return checkText(tx, m.Name, req) }, nil
-}
 
 // A textField is a field with the classification that applies to it, or 0 if there is none.
 type textField struct {
@@ -74,84 +54,128 @@ func useOf(f protoreflect.FieldDescriptor, outer pb.TextField_Use) pb.TextField_
 	return cmp.Or(proto.GetExtension(f.Options(), pb.E_UserText).(pb.TextField_Use), outer)
 }
 
-// checkText checks the shared text of a request. The handler has already accepted the caller and limited
-// the text's size. Tells are skipped, because text is checked in the command that brings it to the server.
-func checkText(tx *entity.Tx, method string, req proto.Message) error {
-	if !conversation.CheckEnabled.Of(tx) || tx.IsTell() {
-		return nil
-	}
-	var text sharedText
-	text.collect(req.ProtoReflect(), 0)
-	for _, content := range text.messages() {
-		ask := &pb.CheckMessageRequest{Content: content, Method: method}
-		if tx.Self().Kind == pb.Kind_CONVERSATION {
-			ask.ConversationId = tx.Self().ID
-		}
-		if err := check(tx, ask); err != nil {
-			return err
-		}
-	}
-	return nil
+// A text is one string of a request that other users can read.
+type text struct {
+	path  string // such as "content.album.items[1].image.caption"
+	use   pb.TextField_Use
+	whole proto.Message // the outermost Content or album item that contains it, or nil
+
+	owner protoreflect.Message
+	field protoreflect.FieldDescriptor
+	index int // in a repeated field
 }
 
-// sharedText holds the values of a request that need a check, in the order of their declarations.
-type sharedText struct {
-	lines    []string
-	items    []*pb.Album_Item
-	contents []*pb.Content
+// textsOf returns the texts of m in the order of their declarations. Inside content, they include empty ones, because a
+// callback can add a caption. The texts refer to m, so rewrite changes it.
+func textsOf(m proto.Message, prefix string, use pb.TextField_Use) []text {
+	return appendTexts(nil, m.ProtoReflect(), text{path: prefix, use: use})
 }
 
-func (t *sharedText) collect(m protoreflect.Message, outer pb.TextField_Use) {
+func appendTexts(all []text, m protoreflect.Message, outer text) []text {
+	switch m.Interface().(type) {
+	case *pb.Content, *pb.Album_Item:
+		outer.whole = cmp.Or(outer.whole, m.Interface())
+	}
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
-		switch f := fields.Get(i); {
-		case !m.Has(f):
-		case f.IsList():
-			list := m.Get(f).List()
-			use := useOf(f, outer)
-			for j := range list.Len() {
-				t.add(list.Get(j), use)
-			}
-		default:
-			t.add(m.Get(f), useOf(f, outer))
+		f := fields.Get(i)
+		if f.Message() == nil && f.Kind() != protoreflect.StringKind || !m.Has(f) && (f.Message() != nil || outer.whole == nil) {
+			continue
+		}
+		t := text{path: outer.path + string(f.Name()), use: useOf(f, outer.use), whole: outer.whole, owner: m, field: f}
+		if !f.IsList() {
+			all = t.appendValue(all, m.Get(f))
+			continue
+		}
+		list := m.Get(f).List()
+		for j := range list.Len() {
+			item := t
+			item.path = fmt.Sprintf("%s[%d]", t.path, j)
+			item.index = j
+			all = item.appendValue(all, list.Get(j))
 		}
 	}
+	return all
 }
 
-func (t *sharedText) add(v protoreflect.Value, use pb.TextField_Use) {
-	shared := use == pb.TextField_SHARED
-	switch v := v.Interface().(type) {
-	case string:
-		if shared && v != "" || use == pb.TextField_EMOJI && strings.ContainsFunc(v, isLetterOrDigit) {
-			t.lines = append(t.lines, v)
+func (t text) appendValue(all []text, v protoreflect.Value) []text {
+	if t.field.Message() != nil {
+		t.path += "."
+		return appendTexts(all, v.Message(), t)
+	}
+	switch owner := t.owner.Interface().(type) {
+	case *pb.TextEntity:
+		if owner.Type == "mention" {
+			return all
 		}
-	case protoreflect.Message:
-		if content, ok := v.Interface().(*pb.Content); ok && shared {
-			t.contents = append(t.contents, content)
-		} else if item, ok := v.Interface().(*pb.Album_Item); ok && shared {
-			t.items = append(t.items, item)
-		} else {
-			t.collect(v, use)
+	case *pb.Custom:
+		if t.field.Name() == "type" {
+			return all
 		}
 	}
+	if t.use == pb.TextField_SHARED || t.use == pb.TextField_IN_MESSAGE || t.use == pb.TextField_EMOJI && strings.ContainsFunc(v.String(), isLetterOrDigit) {
+		return append(all, t)
+	}
+	return all
 }
 
 func isLetterOrDigit(r rune) bool { return unicode.In(r, unicode.L, unicode.N) }
 
-// messages returns the text as message contents, so that an endpoint needs no code for individual features.
-// All strings form one text message, and all album items one album.
-func (t *sharedText) messages() []*pb.Content {
-	all := t.contents
-	if t.items != nil {
-		var captions []string
-		for _, item := range t.items {
-			captions = append(captions, conversation.PlainText(conversation.ContentOf(item)))
-		}
-		album := &pb.Album{Items: t.items, Caption: strings.TrimSpace(strings.Join(captions, "\n"))}
-		all = append(all, &pb.Content{Type: &pb.Content_Album{Album: album}})
+func (t text) value() string {
+	if t.field.IsList() {
+		return t.owner.Get(t.field).List().Get(t.index).String()
 	}
-	if t.lines != nil {
-		all = append(all, pb.TextContent(strings.Join(t.lines, "\n")))
+	return t.owner.Get(t.field).String()
+}
+
+// addTo lists t in a check, unless it is empty.
+func (t text) addTo(ask *pb.CheckMessageRequest) {
+	if value := t.value(); value != "" {
+		ask.Texts = append(ask.Texts, &pb.CheckedText{Field: t.path, Text: value})
+	}
+}
+
+// sharedChecks returns the shared texts as message contents, so that an endpoint needs no code for individual features.
+// All strings form one text message, and all album items one album.
+func sharedChecks(texts []text) (all []*pb.CheckMessageRequest) {
+	items, lines := &pb.CheckMessageRequest{}, &pb.CheckMessageRequest{}
+	album := &pb.Album{}
+	for _, t := range texts {
+		if t.use == pb.TextField_IN_MESSAGE {
+			continue
+		}
+		switch whole := t.whole.(type) {
+		case *pb.Content:
+			if len(all) == 0 || all[len(all)-1].Content != whole {
+				all = append(all, &pb.CheckMessageRequest{Content: whole})
+			}
+			t.addTo(all[len(all)-1])
+		case *pb.Album_Item:
+			if !slices.Contains(album.Items, whole) {
+				album.Items = append(album.Items, whole)
+				album.Caption = strings.TrimSpace(album.Caption + "\n" + conversation.PlainText(conversation.ContentOf(whole)))
+			}
+			t.addTo(items)
+		default:
+			t.addTo(lines)
+		}
+	}
+	if album.Items != nil {
+		items.Content = &pb.Content{Type: &pb.Content_Album{Album: album}}
+		all = append(all, items)
+	}
+	if lines.Texts != nil {
+		lines.Content = joinTexts(lines.Texts)
+		all = append(all, lines)
 	}
 	return all
+}
+
+// joinTexts returns a text message with one line for each text.
+func joinTexts(texts []*pb.CheckedText) *pb.Content {
+	var lines []string
+	for _, t := range texts {
+		lines = append(lines, t.Text)
+	}
+	return pb.TextContent(strings.Join(lines, "\n"))
 }

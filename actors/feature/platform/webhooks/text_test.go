@@ -28,10 +28,9 @@ func TestText_AlbumItemsFormOneAlbum(t *testing.T) {
 		{Type: &pb.Album_Item_Image{Image: &pb.Image{Caption: "one"}}},
 		{Type: &pb.Album_Item_Video{Video: &pb.Video{Caption: "two"}}},
 	}
-	var text sharedText
-	text.collect((&pb.AddToAlbumRequest{RequestId: "r", Items: items}).ProtoReflect(), 0)
+	texts := textsOf(&pb.AddToAlbumRequest{RequestId: "r", Items: items}, "", 0)
 	want := &pb.Album{Items: items, Caption: "one\ntwo"}
-	if got := text.messages(); len(got) != 1 || !proto.Equal(got[0].GetAlbum(), want) {
-		t.Errorf("messages = %v, want the album %v", got, want)
+	if got := sharedChecks(texts); len(got) != 1 || !proto.Equal(got[0].Content.GetAlbum(), want) {
+		t.Errorf("sharedChecks = %v, want the album %v", got, want)
 	}
 }

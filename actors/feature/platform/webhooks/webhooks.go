@@ -1,5 +1,5 @@
-// Package webhooks reads events for a tenant's webhook, and lets the webhook check user-written text
-// before it is accepted. Features declare both in their .proto files, with webhook: true on an event and
+// Package webhooks reads events for a tenant's webhook, and lets the webhook accept, refuse or rewrite
+// user-written text. Features declare both in their .proto files, with webhook: true on an event and
 // the (user_text) option on a field. internal/service/webhooks sends the requests.
 //
 // An event is read at delivery time, so erased data is never sent from a queue. An edited message
@@ -19,20 +19,22 @@ import (
 	"kith.example/actors/user"
 )
 
-// Feature registers the message checks, and the events that webhooks receive.
+// Feature registers the pre-send check, and the events that webhooks receive.
 var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.External[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
-	entity.After(checkSent),
-	entity.After(checkEdited),
-	entity.After(checkRoomMessage),
-	entity.AfterCommands(textCheckFor),
+	entity.AfterCommands(checkHookFor),
+	entity.Define("forwards", conversation.ForwardChecker(checkForwarded)),
 	entity.Query(show),
 	entity.Query(showAccount),
 	entity.Query(showReport),
 	entity.ConsumedBy(entity.Consumer{Name: "webhooks", Selects: isDelivered}),
 
-	entity.External[*pb.PreSendRequest, *pb.PreSendResponse](),
-	entity.After(preSendFeatureMessage),
+	entity.After(watchForUnread),
+	entity.Command(findUnread),
+	entity.Query(unreadFilter),
+	entity.Command(reportUnread),
+	entity.Query(showUnread),
+
 	entity.Query(showCallback),
 	callbackConsumer("1"), callbackConsumer("2"), callbackConsumer("3"), callbackConsumer("4"),
 }}
@@ -108,8 +110,12 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 	account, _ := user.Accounts.Get(v)
 	switch {
 	case account.GetErasedAt() == 0:
-		if e := v.Event(req.Seq); e == nil || !isDelivered(e.Body) { // Seqs start over when a user ID is reused.
+		e := v.Event(req.Seq)
+		if e == nil || !isDelivered(e.Body) { // Seqs start over when a user ID is reused.
 			break
+		}
+		if _, ok := e.Body.(*pb.MessagesUnread); ok {
+			return withCurrentUnread(v, e, account.GetUserId()), nil
 		}
 		resp := logged(v, req.Seq, entity.FullScope)
 		resp.UserId = account.GetUserId()

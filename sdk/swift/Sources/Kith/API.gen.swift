@@ -640,7 +640,7 @@ extension API {
         public static var get: APIMethod<GetPushRequest, GetPushResponse> { APIMethod("Push.Get") }
         /// Push.Register stores a push token for the calling device, replacing any previous token. It fails with
         /// `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
-        /// the provider is not configured.
+        /// the provider is not configured. A server key has no device, and gets `push_requires_device`.
         ///
         /// The token is deleted when:
         ///   - the device signs in again, is signed out or is forgotten
@@ -8149,8 +8149,10 @@ extension API {
         public var viaBot: String
         /// Set if the message was imported from another service.
         @Indirect public var imported: Imported?
+        /// As in SendRequest. Forwarded copies have none, and an edit of the text removes it.
+        @Indirect public var push: PushContent?
 
-        public init(content: Content? = nil, editedAt: Int64 = 0, revoked: Bool = false, replyTo: UInt64 = 0, quoteOffset: Int = 0, quoteLength: Int = 0, replied: MessageSent? = nil, edited: UInt64 = 0, forwarded: Forwarded? = nil, repliedBy: String = "", system: Bool = false, autoDeleteSeconds: Int = 0, generated: Generated? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, viaBot: String = "", imported: Imported? = nil) {
+        public init(content: Content? = nil, editedAt: Int64 = 0, revoked: Bool = false, replyTo: UInt64 = 0, quoteOffset: Int = 0, quoteLength: Int = 0, replied: MessageSent? = nil, edited: UInt64 = 0, forwarded: Forwarded? = nil, repliedBy: String = "", system: Bool = false, autoDeleteSeconds: Int = 0, generated: Generated? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, viaBot: String = "", imported: Imported? = nil, push: PushContent? = nil) {
             self.content = content
             self.editedAt = editedAt
             self.revoked = revoked
@@ -8168,6 +8170,7 @@ extension API {
             self.markup = markup
             self.viaBot = viaBot
             self.imported = imported
+            self.push = push
         }
 
         public init(from decoder: any Decoder) throws {
@@ -8189,6 +8192,7 @@ extension API {
             self.markup = try json.decode("markup", nil)
             self.viaBot = try json.decode("via_bot", "")
             self.imported = try json.decode("imported", nil)
+            self.push = try json.decode("push", nil)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -8210,6 +8214,7 @@ extension API {
             try json.encode("markup", self.markup, unless: nil)
             try json.encode("via_bot", self.viaBot, unless: "")
             try json.encode("imported", self.imported, unless: nil)
+            try json.encode("push", self.push, unless: nil)
         }
     }
 
@@ -9188,6 +9193,60 @@ extension API {
         public init() {}
     }
 
+    /// PushContent customizes a message's push notification. Recipients who have restricted previews, or have not accepted
+    /// the message request, get none of it. It is a part of the message, so everyone who can read the message can read it.
+    public struct PushContent: Codable, Equatable, Sendable {
+        /// Replaces the name of the sender or group. Up to 100 characters, of which 40 are pushed.
+        public var title: String
+        /// Replaces the message's text. Up to 500 characters, of which 200 are pushed.
+        public var body: String
+        /// Values for your app's code, such as a screen to open. Keys are unique, and the list takes up to 1,024 bytes as JSON.
+        public var data: [PushData]
+
+        public init(title: String = "", body: String = "", data: [PushData] = []) {
+            self.title = title
+            self.body = body
+            self.data = data
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.title = try json.decode("title", "")
+            self.body = try json.decode("body", "")
+            self.data = try json.decode("data", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("title", self.title, unless: "")
+            try json.encode("body", self.body, unless: "")
+            try json.encode("data", self.data, unless: [])
+        }
+    }
+
+    /// PushData is one entry of a push notification's data.
+    public struct PushData: Codable, Equatable, Sendable {
+        public var key: String
+        public var value: String
+
+        public init(key: String = "", value: String = "") {
+            self.key = key
+            self.value = value
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.key = try json.decode("key", "")
+            self.value = try json.decode("value", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("key", self.key, unless: "")
+            try json.encode("value", self.value, unless: "")
+        }
+    }
+
     /// PushDue wakes the server's push service when a notification is ready to send. Clients can ignore it.
     public struct PushDue: Codable, Equatable, Sendable {
         public init() {}
@@ -9259,8 +9318,10 @@ extension API {
         public var expiresAt: Int64
         /// For "ring", the language of `body`, for labeling buttons. The default is English.
         public var language: String
+        /// From the message's PushContent. Omitted if previews are restricted.
+        public var data: [PushData]
 
-        public init(type: String = "", tag: String = "", conversationId: UInt64 = 0, seq: UInt64 = 0, post: UInt64 = 0, title: String = "", body: String = "", badge: UInt64 = 0, silent: Bool = false, userId: String = "", callId: UInt64 = 0, video: Bool = false, expiresAt: Int64 = 0, language: String = "") {
+        public init(type: String = "", tag: String = "", conversationId: UInt64 = 0, seq: UInt64 = 0, post: UInt64 = 0, title: String = "", body: String = "", badge: UInt64 = 0, silent: Bool = false, userId: String = "", callId: UInt64 = 0, video: Bool = false, expiresAt: Int64 = 0, language: String = "", data: [PushData] = []) {
             self.type = type
             self.tag = tag
             self.conversationId = conversationId
@@ -9275,6 +9336,7 @@ extension API {
             self.video = video
             self.expiresAt = expiresAt
             self.language = language
+            self.data = data
         }
 
         public init(from decoder: any Decoder) throws {
@@ -9293,6 +9355,7 @@ extension API {
             self.video = try json.decode("video", false)
             self.expiresAt = try json.decode("expires_at", 0)
             self.language = try json.decode("language", "")
+            self.data = try json.decode("data", [])
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -9311,6 +9374,7 @@ extension API {
             try json.encode("video", self.video, unless: false)
             try json.encode("expires_at", self.expiresAt, unless: 0)
             try json.encode("language", self.language, unless: "")
+            try json.encode("data", self.data, unless: [])
         }
     }
 
@@ -10665,12 +10729,14 @@ extension API {
         /// read, as by Receipts.MarkRead, and later ones stay unread. Zero marks none. A seq beyond the end of the
         /// conversation marks all.
         public var lastSeenSeq: UInt64
+        /// The message's push notification. It requires a server key (`push_content_requires_key`), and an unencrypted chat.
+        @Indirect public var push: PushContent?
         /// Optional. The `epoch` from Dialogs.Sync at the time when the user gave this command. After a restore from a
         /// backup, it keeps the request's seqs from being taken for newer messages. A command on a message that the restore
         /// lost fails with `message_lost`, a reply loses its quote, and a read position stops before the lost messages.
         public var epoch: String
 
-        public init(conversationId: UInt64 = 0, requestId: String = "", content: Content? = nil, reply: Reply? = nil, readers: Readers? = nil, autoDeleteSeconds: Int = 0, fileSource: FileSource? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, via: ViaBot? = nil, lastSeenSeq: UInt64 = 0, epoch: String = "") {
+        public init(conversationId: UInt64 = 0, requestId: String = "", content: Content? = nil, reply: Reply? = nil, readers: Readers? = nil, autoDeleteSeconds: Int = 0, fileSource: FileSource? = nil, silent: Bool = false, markup: ReplyMarkup? = nil, via: ViaBot? = nil, lastSeenSeq: UInt64 = 0, push: PushContent? = nil, epoch: String = "") {
             self.conversationId = conversationId
             self.requestId = requestId
             self.content = content
@@ -10682,6 +10748,7 @@ extension API {
             self.markup = markup
             self.via = via
             self.lastSeenSeq = lastSeenSeq
+            self.push = push
             self.epoch = epoch
         }
 
@@ -10698,6 +10765,7 @@ extension API {
             self.markup = try json.decode("markup", nil)
             self.via = try json.decode("via", nil)
             self.lastSeenSeq = try json.decode("last_seen_seq", 0)
+            self.push = try json.decode("push", nil)
             self.epoch = try json.decode("epoch", "")
         }
 
@@ -10714,6 +10782,7 @@ extension API {
             try json.encode("markup", self.markup, unless: nil)
             try json.encode("via", self.via, unless: nil)
             try json.encode("last_seen_seq", self.lastSeenSeq, unless: 0)
+            try json.encode("push", self.push, unless: nil)
             try json.encode("epoch", self.epoch, unless: "")
         }
     }
@@ -10723,7 +10792,7 @@ extension API {
         public var seq: UInt64
         /// Unix milliseconds.
         public var at: Int64
-        /// Whether the app's pre-send callback changed the content. The MessageSent event has the new content. The reply
+        /// Whether the app's pre-send check changed the content. The MessageSent event has the new content. The reply
         /// does not repeat it, because a stored reply must not outlive a revoked text.
         public var rewritten: Bool
 
@@ -12532,7 +12601,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "81dddccc1a077eb2"
+    static let schemaVersion = "95d3434bd06207a4"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

@@ -2185,7 +2185,7 @@ public final class Api {
       return new Method<>("Push.Get", GetPushRequest.getDefaultInstance(), GetPushResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Push.Register stores a push token for the calling device, replacing any previous token. It fails with `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if the provider is not configured. <p>The token is deleted when:   - the device signs in again, is signed out or is forgotten   - another device or account registers the same token   - the user withdraws consent   - the provider reports that the token is invalid   - it has not been registered again within `push_token_ttl` (270 days by default) */
+    /** Push.Register stores a push token for the calling device, replacing any previous token. It fails with `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if the provider is not configured. A server key has no device, and gets `push_requires_device`. <p>The token is deleted when:   - the device signs in again, is signed out or is forgotten   - another device or account registers the same token   - the user withdraws consent   - the provider reports that the token is invalid   - it has not been registered again within `push_token_ttl` (270 days by default) */
     public static Method<RegisterPushRequest, RegisterPushResponse> register() {
       return new Method<>("Push.Register", RegisterPushRequest.getDefaultInstance(), RegisterPushResponse.getDefaultInstance(), 0, 1, 0);
     }

@@ -166,6 +166,7 @@ public final class Events {
       case 1392: return AppsRefreshDue.parseFrom(body);
       case 1408: return ImportChanged.parseFrom(body);
       case 1409: return ImportClaimsChanged.parseFrom(body);
+      case 1440: return MessagesUnread.parseFrom(body);
       default: return null;
     }
   }
