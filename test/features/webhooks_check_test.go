@@ -32,6 +32,9 @@ func (p *pushFixture) try(c entity.Caller, method, request string, args ...any) 
 	if err := prototext.Unmarshal(fmt.Appendf(nil, request, args...), req); err != nil {
 		p.T.Fatal(err)
 	}
+	if c.Key() == "" {
+		c.Device = "tablet" // Try would reuse the request IDs of the fixture's phones.
+	}
 	return p.Try(c, method, req)
 }
 

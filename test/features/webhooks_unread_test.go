@@ -14,14 +14,14 @@ import (
 
 const unreadDelay = 20 * time.Minute
 
-// An unreadFixture collects the MessagesUnread events of a pushFixture.
-type unreadFixture struct {
+// A digestFixture collects the MessagesUnread events of a pushFixture.
+type digestFixture struct {
 	*pushFixture
 	events []*entity.Event
 }
 
-func newUnreadFixture(t *testing.T, pol ...any) *unreadFixture {
-	u := &unreadFixture{pushFixture: newPushFixture(t, append([]any{"unread_webhook_delay", unreadDelay}, pol...)...)}
+func newDigestFixture(t *testing.T, pol ...any) *digestFixture {
+	u := &digestFixture{pushFixture: newPushFixture(t, append([]any{"unread_webhook_delay", unreadDelay}, pol...)...)}
 	u.OnEvent = func(e *entity.Event) {
 		if _, ok := e.Body.(*pb.MessagesUnread); ok {
 			u.events = append(u.events, e)
@@ -31,7 +31,7 @@ func newUnreadFixture(t *testing.T, pol ...any) *unreadFixture {
 }
 
 // wantAfter advances the clock, and compares the deliveries since the last call. Each is "user count text".
-func (u *unreadFixture) wantAfter(d time.Duration, when string, want ...string) {
+func (u *digestFixture) wantAfter(d time.Duration, when string, want ...string) {
 	u.T.Helper()
 	u.Wait(d)
 	var got []string
@@ -54,13 +54,13 @@ func (u *unreadFixture) wantAfter(d time.Duration, when string, want ...string) 
 	}
 }
 
-func (u *unreadFixture) read(who string, chat, seq uint64) {
+func (u *digestFixture) read(who string, chat, seq uint64) {
 	u.run(who, "Receipts.MarkRead", "conversation_id: %d seq: %d", chat, seq)
 }
 
 func TestWebhooks_UnreadOncePerStretch(t *testing.T) {
 	t.Parallel()
-	u := newUnreadFixture(t)
+	u := newDigestFixture(t)
 	first := u.say("ann", u.direct, "one")
 	u.say("ann", u.direct, "two")
 	u.wantAfter(unreadDelay-time.Minute, "before the delay")
@@ -83,20 +83,20 @@ func TestWebhooks_UnreadOncePerStretch(t *testing.T) {
 
 func TestWebhooks_UnreadRespectsUsersChoices(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(u *unreadFixture){
-		"mute": func(u *unreadFixture) {
+	for name, change := range map[string]func(u *digestFixture){
+		"mute": func(u *digestFixture) {
 			u.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", u.group, 1<<50)
 		},
-		"mute type": func(u *unreadFixture) { u.run("bob", "Push.SetSettings", "settings {muted_types: GROUP}") },
-		"hide":      func(u *unreadFixture) { u.run("bob", "Dialogs.SetHidden", "conversation_id: %d hidden: true", u.group) },
-		"block":     func(u *unreadFixture) { u.run("bob", "Privacy.Block", `user_id: "ann"`) },
-		"leave":     func(u *unreadFixture) { u.run("bob", "Groups.Leave", "conversation_id: %d", u.group) },
-		"clear":     func(u *unreadFixture) { u.run("bob", "Messages.ClearHistory", "conversation_id: %d", u.group) },
-		"read":      func(u *unreadFixture) { u.read("bob", u.group, 100) },
-		"erase":     func(u *unreadFixture) { u.DeleteAccount(caller(1, "bob")) },
+		"mute type": func(u *digestFixture) { u.run("bob", "Push.SetSettings", "settings {muted_types: GROUP}") },
+		"hide":      func(u *digestFixture) { u.run("bob", "Dialogs.SetHidden", "conversation_id: %d hidden: true", u.group) },
+		"block":     func(u *digestFixture) { u.run("bob", "Privacy.Block", `user_id: "ann"`) },
+		"leave":     func(u *digestFixture) { u.run("bob", "Groups.Leave", "conversation_id: %d", u.group) },
+		"clear":     func(u *digestFixture) { u.run("bob", "Messages.ClearHistory", "conversation_id: %d", u.group) },
+		"read":      func(u *digestFixture) { u.read("bob", u.group, 100) },
+		"erase":     func(u *digestFixture) { u.DeleteAccount(caller(1, "bob")) },
 	} {
 		for _, wait := range []time.Duration{0, unreadDelay} { // The change precedes the timer, or only the delivery.
-			u := newUnreadFixture(t)
+			u := newDigestFixture(t)
 			u.say("ann", u.group, "hi")
 			u.Wait(wait)
 			change(u)
@@ -111,7 +111,7 @@ func TestWebhooks_UnreadRespectsUsersChoices(t *testing.T) {
 
 func TestWebhooks_UnreadSkipsHiddenMessages(t *testing.T) {
 	t.Parallel()
-	u := newUnreadFixture(t)
+	u := newDigestFixture(t)
 	u.run("bob", "Privacy.Block", `user_id: "cat"`)
 	u.say("ann", u.group, "kept")
 	u.say("cat", u.group, "blocked")
@@ -120,7 +120,7 @@ func TestWebhooks_UnreadSkipsHiddenMessages(t *testing.T) {
 	u.run("ann", "Messages.Send", `conversation_id: %d content {custom {type: "ping" quiet: true}}`, u.direct)
 	u.wantAfter(unreadDelay, "with deleted and blocked messages", "ann 1 blocked", "bob 2 kept", "cat 1 kept")
 
-	u = newUnreadFixture(t, "message_requests", true)
+	u = newDigestFixture(t, "message_requests", true)
 	u.say("eve", u.run("eve", "Directs.Open", `user_id: "bob"`).(*pb.OpenDirectResponse).ConversationId, "spam")
 	u.wantAfter(unreadDelay, "for a message request", "bob 1 ")
 }
@@ -128,7 +128,7 @@ func TestWebhooks_UnreadSkipsHiddenMessages(t *testing.T) {
 func TestWebhooks_UnreadCostsOneTimer(t *testing.T) {
 	t.Parallel()
 	for delay, want := range map[time.Duration]int{0: 0, unreadDelay: 1} {
-		u := newUnreadFixture(t, "unread_webhook_delay", delay)
+		u := newDigestFixture(t, "unread_webhook_delay", delay)
 		for i := range 20 { // More than two pages.
 			u.joinAs(fmt.Sprint("member", i), u.group)
 		}
@@ -136,11 +136,11 @@ func TestWebhooks_UnreadCostsOneTimer(t *testing.T) {
 		for range 3 {
 			u.say("ann", u.group, "hi")
 		}
-		if got := u.CountRowsWith("Webhooks.FindUnread"); min(got, 1) != want || u.CountRows("Timer") > timers+want || u.CountRows("UnreadReported") > 0 {
-			t.Errorf("with a delay of %s, sending has written %d rows of timers, or a member's row", delay, got)
+		if got := u.CountRows("Timer") - timers; got != want || u.CountRows("UnreadReported") > 0 {
+			t.Errorf("with a delay of %s, sending has set %d timers, want %d and no member's row", delay, got, want)
 		}
 		u.Wait(unreadDelay)
-		if len(u.events) != 22*want || u.CountRowsWith("Webhooks.FindUnread") > 0 {
+		if len(u.events) != 22*want || u.AnyRowHas([]byte("Webhooks.FindUnread")) {
 			t.Errorf("with a delay of %s: %d events, want %d and no further timer", delay, len(u.events), 22*want)
 		}
 	}
@@ -148,7 +148,7 @@ func TestWebhooks_UnreadCostsOneTimer(t *testing.T) {
 
 func TestWebhooks_UnreadSkipsLargeGroups(t *testing.T) {
 	t.Parallel()
-	u := newUnreadFixture(t, "large_above", 3)
+	u := newDigestFixture(t, "large_above", 3)
 	u.joinAs("eve", u.group)
 	u.say("ann", u.group, "hi")
 	u.wantAfter(unreadDelay, "in a large group")
