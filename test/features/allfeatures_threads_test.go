@@ -17,6 +17,9 @@ var threadExceptions = []sim.ThreadException{{
 	Methods: "advance", Differences: "adds:GroupDissolved",
 	Why: "A thread ends when its root expires.",
 }, {
+	Methods: "advance Webhooks.ShowUnread", Differences: "omits:MessagesUnread hides",
+	Why: "The unread webhook follows a chat's unread count, which excludes replies.",
+}, {
 	Methods: "Dialogs.List Dialogs.Sync Catchup.*", Differences: "hides",
 	Why: "A reply is not the chat's last message, and does not count toward its unread messages.",
 }, {

@@ -13,6 +13,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/server/servertest"
 )
@@ -195,4 +196,13 @@ func TestWebhooks_UnreadSurvivesRestart(t *testing.T) {
 	wantContains(t, "the event", h.await(t, `"messages.unread"`),
 		fmt.Sprintf(`"data":{"tenant":"demo","conversation_id":%s,"user_id":"bob","in":{"type":"DIRECT"},"event":{"type":"MessagesUnread"`, id),
 		`"unread":2,"last":{"type":"MessageSent"`, `"by":"ann","body":{"content":{"text":{"text":"two"}}}`)
+}
+
+func TestWebhooks_CallbackOfConfiguredTenantNamesItsSection(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	add := cli.CallbackAddCmd{Kind: "pre", URL: "https://acme.example/check"}
+	add.AdminFlags = s.adminFlags()
+	add.Tenant = "demo"
+	servertest.WantError(t, "kith tenant callback add", add.Execute(io.Discard), "[tenants.demo.callbacks.1]")
 }
