@@ -79,6 +79,21 @@ func TestInline_ResultCannotBeForged(t *testing.T) {
 	f.want("link_preview_not_changeable", f.bob, &pb.SetPreviewRequest{ConversationId: f.group, Seq: seq})
 }
 
+func TestInline_CheckRewritesResultsAndEdits(t *testing.T) {
+	t.Parallel()
+	f := newInlineFixture(t)
+	f.SetLimit("checked", true)
+	f.SetExternalReply("Webhooks.Check", &pb.CheckMessageResponse{Texts: []*pb.CheckedText{{Field: "content.text.text", Text: "****"}}})
+	forged := f.result(f.gif)
+	forged.Content = pb.TextContent("Dogs")
+	f.want("inline_result_expired", f.bob, forged)
+	seq := f.send(f.gif)
+	f.want("", f.gif, &pb.EditInlineMessageRequest{ConversationId: f.group, Seq: seq, Content: pb.TextContent("More Cats")})
+	if f.AnyRowHas([]byte("Cats")) {
+		t.Error("the original text is stored")
+	}
+}
+
 func TestInline_EditHasTheAuthorsRights(t *testing.T) {
 	t.Parallel()
 	f := newInlineFixture(t)

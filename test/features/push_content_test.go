@@ -84,3 +84,15 @@ func TestPush_ContentIsValidated(t *testing.T) {
 		t.Errorf("Register with a key: %v, want push_requires_device", err)
 	}
 }
+
+func TestPush_ContentIsRejectedInEncryptedChat(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t)
+	chat := p.run("ann", "Groups.Create", `request_id: "2" name: "Secret" encrypted: true`).(*pb.CreateGroupResponse).ConversationId
+	const request = `conversation_id: %d content {encrypted {ciphertext: "c" roster: 2 commitment: %q}} %s`
+	for push, isRejected := range map[string]bool{"": false, `push {body: "plain"}`: true} {
+		if _, err := p.try(entity.KeyCaller(1, "shop", "ann"), "Messages.Send", request, chat, strings.Repeat("c", 32), push); (err != nil) != isRejected {
+			t.Errorf("sending with %q: %v", push, err)
+		}
+	}
+}

@@ -201,8 +201,7 @@ func TestWebhooks_UnreadSurvivesRestart(t *testing.T) {
 func TestWebhooks_CallbackOfConfiguredTenantNamesItsSection(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	add := cli.CallbackAddCmd{Kind: "pre", URL: "https://acme.example/check"}
+	add := cli.CallbackAddCmd{Name: "demo", Kind: "pre", Endpoint: "https://acme.example/check"}
 	add.AdminFlags = s.adminFlags()
-	add.Tenant = "demo"
 	servertest.WantError(t, "kith tenant callback add", add.Execute(io.Discard), "[tenants.demo.callbacks.1]")
 }
