@@ -82,6 +82,53 @@ func TestPush_AttemptInFlightAtARestartIsRetracted(t *testing.T) {
 	}
 }
 
+func TestPush_AttemptInFlightAtARestartIsRetractedAfterLeaving(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t)
+	p.say("ann", p.group, "tulips")
+	p.requeue(p.onlyHandoff())
+	p.serviceRun++
+	p.run("bob", "Groups.Leave", "conversation_id: %d", p.group)
+	p.want("he has left", blanked)
+}
+
+func TestPush_UnknownOutcomeIsRetractedAfterReading(t *testing.T) {
+	t.Parallel()
+	for what, attempt := range map[string]func(p *pushFixture){
+		"failed": func(p *pushFixture) {
+			p.outcome = pb.RecordPushResultRequest_FAILED
+			p.deliverAll()
+			p.outcome = 0
+		},
+		"in flight at a restart": func(p *pushFixture) {
+			p.requeue(p.onlyHandoff())
+			p.serviceRun++
+		},
+	} {
+		p := newPushFixture(t)
+		seq := p.say("ann", p.direct, "insult")
+		attempt(p)
+		p.run("bob", "Receipts.MarkRead", "conversation_id: %d seq: %d", p.direct, seq)
+		p.moveTime(time.Minute)
+		p.want(what + ", and read")
+		p.revoke(p.direct, seq)
+		p.want(what+", read and revoked", retracted)
+	}
+}
+
+func TestPush_LostHandoffLeavesNoEarlierNotification(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t)
+	p.say("ann", p.direct, "first")
+	p.want("the first", "Ann Lee|first")
+	second := p.say("ann", p.direct, "second")
+	p.onlyHandoff()
+	p.serviceRun++
+	p.run("bob", "Push.SetSettings", "settings {off: true}")
+	p.news[p.direct] = &pb.PushLogRange{After: second - 1, Through: second}
+	p.want("the repeated round cannot tell which one the device shows", blanked)
+}
+
 func TestPush_ChangeAfterReceiversStopsTheHandoff(t *testing.T) {
 	t.Parallel()
 	for what, between := range map[string]func(p *pushFixture, seq uint64){

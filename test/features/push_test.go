@@ -220,7 +220,7 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 	for _, who := range devices {
 		user, device, _ := strings.Cut(who, "/")
 		for more := true; more; {
-			c := p.runAsServer(user, &pb.ComposePushRequest{DeviceId: device}).(*pb.ComposePushResponse)
+			c := p.runAsServer(user, &pb.ComposePushRequest{DeviceId: device, Run: p.serviceRun}).(*pb.ComposePushResponse)
 			texts, report := p.attempt(who, c)
 			all = append(all, texts...)
 			more = p.runAsServer(user, report).(*pb.RecordPushResultResponse).More

@@ -159,7 +159,8 @@ func (w *Worker) next(s *sender) *pb.ComposePushResponse {
 	}
 	s.endHandoff(false)
 	defer w.admit()()
-	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device, Mailbox: s.mailbox}))
+	req := &pb.ComposePushRequest{DeviceId: s.device, Mailbox: s.mailbox, Run: w.runID()}
+	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, req))
 	if err != nil {
 		w.metrics.unread.Inc()
 	}

@@ -103,6 +103,8 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 		return task{retract: d.token.Provider != pb.PushAddress_WEB_PUSH || isOutdated(v, n, seen)}
 	case isOutdated(v, n, seen) || exceedsPreview(n, previewOf(v, seen)):
 		return task{retract: true, phrase: newMessage}
+	case n.Post == 0 && n.After < n.Shown: // A handoff may have been lost, so the device may still show an earlier message.
+		return task{retract: true, phrase: newMessage}
 	}
 	return task{}
 }
@@ -207,6 +209,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	if !ok || n == nil {
 		return &pb.ComposePushResponse{}, nil
 	}
+	n.Tried = n.Tried || n.HandedTo != 0 && n.HandedTo != req.Run // An earlier run may have had it in flight.
 	return d.compose(v, n, loadViews(v, []*pb.PushNotice{n})[n.ConversationId]), nil
 }
 

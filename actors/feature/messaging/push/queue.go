@@ -104,8 +104,12 @@ func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	d.Notices = append(d.Notices[max(0, len(d.Notices)+1-maxNotices):], n)
 }
 
-// finish clears n's pending state, and removes n if it no longer needs to be tracked.
+// finish clears n's pending state, and removes n if it no longer needs to be tracked. An attempt with an unknown
+// outcome counts as shown, so that a later deletion retracts it.
 func (d device) finish(v entity.Viewer, n *pb.PushNotice) {
+	if n.Tried && n.ConversationId != 0 && n.Post == 0 {
+		n.Shown = max(n.Shown, n.Chosen)
+	}
 	n.After = n.Through
 	n.PendingSince = 0
 	n.Held = false
@@ -303,6 +307,7 @@ func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 	}
 	n.After = max(n.After, req.Notice.Through)
 	n.HandedTo = 0
+	n.Tried = n.Tried || req.Notice.Tried
 	switch {
 	case req.Outcome == pb.RecordPushResultRequest_RETRACTED:
 		n.Shown = 0
