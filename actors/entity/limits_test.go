@@ -10,7 +10,7 @@ import (
 
 func TestLimits_ValidInEveryProfile(t *testing.T) {
 	names := policy.ProfileNames()
-	if want := []string{"standard", "kaliu", "baba", "easemob", "chatters", "dev", "bench"}; !slices.Equal(names, want) {
+	if want := []string{"standard", "kaliu", "baba", "easemob", "chatters", "embedded", "dev", "bench"}; !slices.Equal(names, want) {
 		t.Errorf("ProfileNames = %q, want %q", names, want)
 	}
 	for _, name := range names {

@@ -100,7 +100,8 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 var (
 	placeholder = regexp.MustCompile(`<\w+>|\\\{\w+\\\}`)
 	// common matches the errors that the kernel can return for any method, before its handler runs.
-	common = regexp.MustCompile(`request_id_reused|request_id (is required|must be at most)|must be a number from 1 to 2|invalid_user_id|is not a valid \w+ id$|Kith-User header`)
+	common = regexp.MustCompile(`request_id_reused|request_id (is required|must be at most)|must be a number from 1 to 2|invalid_user_id|is not a valid \w+ id$|Kith-User header|` +
+		`server_key_only|external_id (requires a server key|cannot be used with|must be 1 to)`)
 )
 
 // lists reports whether m's reference page lists the error or event in one line of a script's output.

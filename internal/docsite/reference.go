@@ -134,7 +134,7 @@ func (m *method) access() string {
 		says += " Limited users cannot use it in public conversations or with strangers."
 	}
 	for _, p := range m.Needs(m.New()) {
-		says += " If `users_" + strings.ToLower(p.String()) + "` is off, only a server key can call it."
+		says += " If `users_" + strings.ToLower(p.String()) + "` is off, users get `server_key_only`."
 	}
 	if m.Pace > 0 {
 		says += " Calling it again within " + formatValue(m.Pace, "") + " has no effect."

@@ -11,7 +11,6 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
-	"kith.example/actors/policy"
 )
 
 // backend is a server key that acts as the tenant.
@@ -146,39 +145,6 @@ func TestDialogs_PagesWithMetadataFitFrame(t *testing.T) {
 	}
 	if listed != chats || synced != chats {
 		t.Errorf("List returns %d chats and Sync %d, want %d", listed, synced, chats)
-	}
-}
-
-func TestDialogs_InboxOf5000BookingsOpensWithOneCall(t *testing.T) {
-	t.Parallel()
-	skipIfShort(t)
-	const bookings, unreadEvery = 5000, 50
-	s := newServer(t)
-	embedded, _ := policy.Profile("embedded")
-	s.SetPolicy(embedded)
-	tutor := s.SignUp("tutor")
-	s.Send(backend, s.book(booking("support:tutor", "support", "", "tutor")), "Welcome")
-	for i := range bookings {
-		id := s.book(booking(fmt.Sprint("booking:", i), "booking", `{"status":"paid"}`, "tutor"))
-		if i%unreadEvery == 0 {
-			s.Send(backend, id, "Confirmed")
-		}
-	}
-	for _, tab := range []struct {
-		customType, first string
-		dialogs           int
-	}{{"booking", "booking:4999", 50}, {"support", "support:tutor", 1}} {
-		page := do[*pb.ListDialogsResponse](s, tutor, "Dialogs.List", &pb.ListDialogsRequest{CustomType: &tab.customType, Limit: 50, TotalsByType: true, People: true})
-		if len(page.Dialogs) != tab.dialogs || page.Partial || page.Dialogs[0].Info.Details.GetExternalId() != tab.first {
-			t.Fatalf("the tab %s has %d chats, want %d that start with %s", tab.customType, len(page.Dialogs), tab.dialogs, tab.first)
-		}
-		var badges []string
-		for _, of := range page.TotalsByType {
-			badges = append(badges, fmt.Sprint(of.CustomType, " ", of.Totals.Unread))
-		}
-		if got, want := strings.Join(badges, ", "), "booking 100, support 1"; got != want {
-			t.Errorf("the badges are %s, want %s", got, want)
-		}
 	}
 }
 

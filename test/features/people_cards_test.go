@@ -22,19 +22,20 @@ const (
 // cardFields lists every field of ann's card, with its value and the observers who see it under the default privacy
 // rules for an adult and for a minor. Other observers get an empty field. See allfeatures_observers_test.go.
 var cardFields = map[string]struct{ value, adult, minor string }{
-	"user_id":      {"ann", everybody, everybody},
-	"first_name":   {"Ann", everybody, everybody},
-	"last_name":    {"Lee", everybody, everybody},
-	"username":     {"ann_the_first", acquainted, near},
-	"avatar":       {"img/1", notBlocked, near},
-	"bio":          {"sailor", notBlocked, near},
-	"gender":       {"woman", near, near},
-	"phone_number": {"+15550000009", near, near},
-	"followers":    {"1", acquainted, near},
-	"followed":     {"1", acquainted, near},
-	"may_write":    {"true", acquainted, near},
-	"may_invite":   {"true", acquainted, near},
-	"friend":       {"true", "friend", "friend"},
+	"user_id":       {"ann", everybody, everybody},
+	"first_name":    {"Ann", everybody, everybody},
+	"last_name":     {"Lee", everybody, everybody},
+	"username":      {"ann_the_first", acquainted, near},
+	"custom_fields": {"role=tutor", everybody, everybody},
+	"avatar":        {"img/1", notBlocked, near},
+	"bio":           {"sailor", notBlocked, near},
+	"gender":        {"woman", near, near},
+	"phone_number":  {"+15550000009", near, near},
+	"followers":     {"1", acquainted, near},
+	"followed":      {"1", acquainted, near},
+	"may_write":     {"true", acquainted, near},
+	"may_invite":    {"true", acquainted, near},
+	"friend":        {"true", "friend", "friend"},
 
 	// The contact has not saved ann, so they hide their own presence from her.
 	"presence.online":    {"true", "ann direct member friend", "ann friend"},
@@ -50,7 +51,7 @@ func TestPeople_CardFieldVisibility(t *testing.T) {
 	t.Parallel()
 	for _, minor := range []bool{false, true} {
 		s := newObserverFixture(t)
-		s.act("Profiles.Change", `last_name: "Lee" gender: "woman" phone_number: "＋1 (555) 000-0009"`)
+		s.act("Profiles.Change", `last_name: "Lee" gender: "woman" phone_number: "＋1 (555) 000-0009" custom_fields {key: "role" value: "tutor"}`)
 		s.act("Presence.SetStatus", `status: "at sea"`)
 		if minor {
 			s.act("Ages.Declare", `birth_date: "2011-06-01"`)
@@ -83,6 +84,9 @@ func walkFields(prefix string, m protoreflect.Message, yield func(field, value s
 		switch f := fields.Get(i); {
 		case f.Message() != nil && !f.IsList():
 			walkFields(prefix+f.TextName()+".", m.Get(f).Message(), yield)
+		case m.Has(f) && f.TextName() == "custom_fields":
+			first := m.Get(f).List().Get(0).Message().Interface().(*pb.CustomField)
+			yield(prefix+f.TextName(), first.Key+"="+first.Value)
 		case m.Has(f):
 			yield(prefix+f.TextName(), fmt.Sprint(m.Get(f)))
 		default:
