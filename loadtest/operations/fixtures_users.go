@@ -45,7 +45,8 @@ var userFixtures = []fixture{
 	}},
 	{name: "bookings", usual: 500, build: buildBookings, ops: []operation{
 		page("Dialogs.List", `custom_type: "booking" totals_by_type: true`, "dialogs").named("of a type").after(sendSystemMessage),
-		call("Dialogs.List", `custom_type: "support" totals_by_type: true`, "support:0").named("of a rare type").after(sendSystemMessage),
+		// The reply is tiny, so this times the scan of every chat's cached summary.
+		call("Dialogs.List", `custom_type: "support" totals_by_type: true`, "support:0").named("of a rare type").linear().after(sendSystemMessage),
 		call("Groups.Get", `external_id: "support:0"`, "Support").named("by external ID").by(tenant),
 		call("Groups.Create", `name: "Lesson" user_ids: "$me" details {external_id: "new:$unique"}`, `"created":true`).by(tenant),
 	}},

@@ -17,7 +17,7 @@ import (
 // untimed gives the reason why a method that returns a list is not timed.
 var untimed = map[string][]string{
 	"its list has one item for each item of the request, which is limited": {
-		"Albums.Add", "Channels.Views", "Groups.Create", "Imports.Replies", "Keys.Claim", "Keys.Get", "Nearby.Recheck",
+		"Albums.Add", "Channels.Views", "Imports.Replies", "Keys.Claim", "Keys.Get", "Nearby.Recheck",
 	},
 	"the configuration or the source code fixes its list": {
 		"Assistants.List", "Calls.Servers", "Consents.List", "Devices.Requirements", "Premium.Get", "Processors.List", "Push.Get",

@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"kith.example/actors/pb"
 	"kith.example/gateway/adminapi"
+	"kith.example/internal/server/servertest"
 )
 
 func TestGroups_ExternalIDCreatesOneChatAcrossSets(t *testing.T) {
@@ -21,19 +23,22 @@ func TestGroups_ExternalIDCreatesOneChatAcrossSets(t *testing.T) {
 	}
 	for booking := range 6 {
 		request := fmt.Sprintf(`{"name":"Lesson","user_ids":[%q,%q],"details":{"external_id":"booking:%d"}}`, users[0], users[1], booking)
-		var ids, created [4]string
+		var ids [4]string
+		var created atomic.Int32
 		var calls sync.WaitGroup
 		for i, node := range []*testServer{a, b, a, b} {
 			calls.Go(func() {
 				reply := node.Post(t, "Groups.Create", request, app...).Want(t, 200, "conversation_id")
 				ids[i] = reply.Field("conversation_id")
-				created[i] = reply.Field("created")
+				if strings.Contains(reply.Text, `"created":true`) {
+					created.Add(1)
+				}
 			})
 		}
 		calls.Wait()
 		id := b.Post(t, "Groups.Get", fmt.Sprintf(`{"external_id":"booking:%d"}`, booking), app...).Want(t, 200, `"members":2`).Field("conversation_id")
-		if ids != [4]string{id, id, id, id} || strings.Count(fmt.Sprint(created), "true") != 1 {
-			t.Errorf("the calls return %v with created = %v, want %s and one creation", ids, created, id)
+		if ids != [4]string{id, id, id, id} || created.Load() != 1 {
+			t.Errorf("the calls return %v with %d creations, want %s and 1", ids, created.Load(), id)
 		}
 	}
 }
@@ -48,17 +53,17 @@ func TestDialogs_InboxOf5000BookingsOpensWithOneCall(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.profile=embedded",
 		"tenants.demo.policy.key_requests_per_minute=0", "tenants.demo.policy.account_daily_write_bytes=65536")
 	app := bearer(s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"users", "moderate", "system"}}, ""))
-	post := func(method, format string, args ...any) string {
+	post := func(method, format string, args ...any) servertest.Response {
 		reply := s.Post(t, method, fmt.Sprintf(format, args...), app...)
-		for reply.Status == http.StatusTooManyRequests { // Backpressure
+		for reply.StatusCode == http.StatusTooManyRequests { // Backpressure
 			s.AwaitSettled()
 			reply = s.Post(t, method, fmt.Sprintf(format, args...), app...)
 		}
-		return reply.Want(t, 200, "").Field("conversation_id")
+		return reply.Want(t, 200, "")
 	}
 	create := func(customType string, number int, isUnread bool) {
 		id := post("Groups.Create", `{"name":"Lesson","user_ids":["tutor"],"details":{"external_id":"%s:%d","custom_type":%[1]q,"metadata":"paid"}}`,
-			customType, number)
+			customType, number).Field("conversation_id")
 		if isUnread {
 			post("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"Confirmed"}}}`, id)
 		}
