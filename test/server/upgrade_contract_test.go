@@ -44,7 +44,7 @@ func TestClusterUpgrade_GatesSecondContract(t *testing.T) {
 	_, err := b.Call("ann", "Receipts.ReadThrough", request)
 	servertest.WantError(t, "a method of contract 2", err, "until all nodes of the cluster are upgraded")
 	app := bearer(a.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"moderate"}}, ""))
-	a.Post(t, "Groups.Create", `{"request_id":"1","name":"Lesson"}`, app...).Want(t, 503, "until all nodes of the cluster are upgraded")
+	a.Post(t, "Groups.Create", `{"request_id":"1","name":"Lesson"}`, app...).Want(t, 404, "until all nodes of the cluster are upgraded")
 	if epoch := b.syncAs(t, "ann", "").Epoch; epoch != "" {
 		t.Errorf("the epoch is %q, although the old node would reject it", epoch)
 	}
