@@ -30,7 +30,7 @@ func (fx *fixture) checked(text string) entity.Outcome {
 func (fx *fixture) beginCheck(user, text string) <-chan entity.Outcome {
 	q := &entity.PendingAsk{
 		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.UserCaller(1, user, ""),
-		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text), Texts: []*pb.CheckedText{{Field: "f", Text: text}}},
+		Req: &pb.CheckMessageRequest{ConversationId: chatID, Content: pb.TextContent(text), Texts: []*pb.CheckedText{{Field: "f", Text: text}}},
 	}
 	over := make(chan entity.Outcome, 1)
 	fx.Answer(q, func() { over <- q.Outcome() })

@@ -122,13 +122,13 @@ func (fx *fixture) says(seq uint64, text string) {
 	fx.shown[seq] = &pb.ShowWebhookResponse{Type: "message.sent", Event: &pb.Event{Type: 0x10, Seq: seq, At: 1_700_000_000_123, By: "ann", Body: body}}
 }
 
-// conversation is the ID of the conversation that contains the fixture's events.
-const conversation = 4711
+// chatID is the ID of the conversation that contains the fixture's events.
+const chatID = 4711
 
 // begin starts the delivery of an event. The channel receives the outcome.
 func (fx *fixture) begin(tenant entity.Tenant, seq uint64) <-chan error {
 	how := make(chan error, 1)
-	fx.Handle(entity.JournalEntry{Ref: entity.Conversation(tenant, conversation), Seq: seq}, func(err error) { how <- err })
+	fx.Handle(entity.JournalEntry{Ref: entity.Conversation(tenant, chatID), Seq: seq}, func(err error) { how <- err })
 	return how
 }
 
