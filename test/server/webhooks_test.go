@@ -164,7 +164,7 @@ func TestWebhooks_ReloadedCheckMasksUsersText(t *testing.T) {
 	}
 	s.MustCall(t, "ann", "Messages.Send",
 		fmt.Sprintf(`{"conversation_id":%s,"content":{"image":{"media":{"ref":"photo"},"caption":%q}}}`, id, number), new(json.RawMessage))
-	s.MustCall(t, "ann", "Profiles.Change", `{"last_name":"+44 7700 900123"}`, new(json.RawMessage))
+	s.MustCall(t, "ann", "Profiles.Change", `{"first_name":"Ann","last_name":"+44 7700 900123"}`, new(json.RawMessage))
 	for method, request := range map[string]string{
 		"Messages.History": fmt.Sprintf(`{"conversation_id":%s,"limit":1}`, id),
 		"People.Get":       `{"user_ids":["ann"]}`,
