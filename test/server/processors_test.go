@@ -60,7 +60,8 @@ processors.transcriber = { name = "Ears <b>Ltd</b>", privacy = "https://ears.exa
 		t.Errorf("with a new webhook it has %v, want %v", got, want)
 	}
 	page("?tenant=acme").Want(t, 200, "example.net").WantNot(t, "t0ken")
+	want = slices.Insert(want, 3, `id="webhook_check"`)
 	if got := reload(strings.Replace(base, "translator.url", "#", 1) + hook + `, check = "accept"}`); !slices.Equal(got, want) {
-		t.Errorf("after changes that need a restart it has %v, want %v", got, want)
+		t.Errorf("with a new check, and a translator whose removal needs a restart, it has %v, want %v", got, want)
 	}
 }
