@@ -152,6 +152,7 @@ func (w *writer) withhold(e *pb.Event, sent *pb.MessageSent) *pb.Event {
 	sent.RepliedBy = ""
 	if e.By != w.Who.User {
 		sent.Content = nil
+		sent.Push = nil
 	}
 	body, err := sent.MarshalVT()
 	if err != nil {

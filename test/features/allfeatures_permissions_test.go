@@ -18,7 +18,7 @@ import (
 var unrestricted = map[string]string{
 	// These restrict a part of their work: see groups/embedded.txt.
 	"BotTokens": "CreateBot Rotate",
-	"Groups":    "Change Decline Restrict RevokeLink WithdrawRequest",
+	"Groups":    "Change Decline Leave Restrict RevokeLink WithdrawRequest",
 	"Mailbox":   "Ack Send",
 	"SignIn":    "Finish Refresh Reset SendCode UseLink UsePasskey UseProvider",
 
@@ -44,7 +44,7 @@ var unrestricted = map[string]string{
 	"Devices":         "SignOut",
 	"Diagnostics":     "Report",
 	"Dialogs":         "MarkUnread SetArchived SetDraft SetHidden SetMuted SetPinned",
-	"Directs":         "Accept Clear Decline",
+	"Directs":         "Accept Clear Decline Open",
 	"Discovery":       "ClearFeedback Dismiss Find ListFeedback Recommend SetFeedback",
 	"Encounters":      "Forget Report",
 	"EncryptedFiles":  "Begin Delete",

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -197,11 +198,11 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 	if err != nil {
 		return nil, how, err
 	}
-	if strings.TrimSpace(answer.String()) == "OK" && answer.isComplete { // Frameworks send it with a bare status.
-		return nil, serverError, errors.New("the endpoint's check response is not JSON")
-	}
 	resp, err := parseVerdict(&answer, req.Texts)
-	if err != nil { // The endpoint may have tried to rewrite or refuse the text.
+	if errors.Is(err, errNoVerdict) {
+		return nil, serverError, err
+	}
+	if err != nil { // The endpoint may have tried to rewrite the text.
 		return &pb.CheckMessageResponse{Invalid: err.Error()}, serverError, err
 	}
 	return resp, how, nil
@@ -218,7 +219,13 @@ func (a *checkAnswer) read(body io.Reader) {
 	a.isComplete = errors.Is(err, io.EOF)
 }
 
-var errAnswerIncomplete = errors.New("the response was interrupted, or is larger than 1 MiB")
+var (
+	errAnswerIncomplete = errors.New("the response was interrupted, or is larger than 1 MiB")
+	errNoVerdict        = errors.New(`the endpoint's check response has neither "refused" nor "texts"`)
+)
+
+// rewriteKey matches a key that shows that a response was meant as a rewrite, even if it is malformed.
+var rewriteKey = regexp.MustCompile(`(?i)"(texts?|field|content|caption)"`)
 
 // parseVerdict parses a pb.MessageCheckResult for the texts that were asked. An empty body accepts them, and a refusal
 // holds even if its other fields are malformed. Users see the errors, so they quote nothing from the response.
@@ -235,8 +242,14 @@ func parseVerdict(answer *checkAnswer, asked []*pb.CheckedText) (*pb.CheckMessag
 	}
 	var result pb.MessageCheckResult
 	err := jsonv2.Unmarshal(answer.Bytes(), &result, jsonv2.RejectUnknownMembers(true))
-	if err != nil || result.Reason != "" && lenient.Refused == nil {
+	switch {
+	case err == nil && (result.Reason == "" || lenient.Refused != nil):
+	case rewriteKey.Match(answer.Bytes()):
 		return nil, errors.New(`the response must be {"refused": …, "reason": …} or {"texts": [{"field": …, "text": …}]}`)
+	case lenient.Refused == false: // It has other fields too.
+		return &pb.CheckMessageResponse{}, nil
+	default:
+		return nil, errNoVerdict
 	}
 	fields := map[string]bool{}
 	for _, t := range asked {

@@ -45,7 +45,11 @@ func TestCheck(t *testing.T) {
 		"bad": func(rw http.ResponseWriter, _ *http.Request) {
 			_, _ = rw.Write([]byte(`{"refused":true,"reason":"no"}`))
 		},
-		"bare":   func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("OK")) },
+		"bare": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("OK")) },
+		"scored": func(rw http.ResponseWriter, _ *http.Request) {
+			_, _ = rw.Write([]byte(`{"refused":false,"score":0.1}`))
+		},
+		"other":  func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte(`{"ok":true}`)) },
 		"broken": status(500),
 		"large":  status(413),
 		"slow": func(_ http.ResponseWriter, r *http.Request) {
@@ -60,6 +64,7 @@ func TestCheck(t *testing.T) {
 	fx := serving(t, map[string]outbound.Webhook{"acme": checking(server.URL)})
 	for _, c := range []struct{ text, want string }{
 		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
+		{"other", "unanswered"}, {"scored", "accepted"},
 		{"bare", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
 	} {
 		said.Store(c.text)
@@ -100,8 +105,8 @@ func TestCheck_UnusableResponseIsNeverAccepted(t *testing.T) {
 	fx.checkTimeout = testTimeout
 	const valid = `{"texts":[{"field":"f","text":"*"}]}`
 	for _, answer := range []string{
-		valid, interrupted, valid[:20], valid + valid, valid + strings.Repeat(" ", maxAnswerBytes), `<html>`, `"*"`, `[{"field":"f","text":"*"}]`,
-		`{"valid":false}`, `{"reason":"no"}`, `{"refused":"true"}`, `{"refused":false,"content":{"text":{"text":"*"}}}`,
+		valid, interrupted, valid[:20], valid + valid, valid + strings.Repeat(" ", maxAnswerBytes), `[{"field":"f","text":"*"}]`,
+		`{"text":"*"}`, `{"refused":false,"content":{"text":{"text":"*"}}}`,
 		`{"texts":{"f":"*"}}`, `{"texts":["*"]}`, `{"texts":[null]}`, `{"texts":[{"field":"f"}]}`, `{"texts":[{"field":"f","text":1}]}`,
 		`{"texts":[{"field":"g","text":"*"}]}`, `{"texts":[{"field":"f","text":"a","new":"*"}]}`, "{\"texts\":[{\"field\":\"f\",\"text\":\"\xff\"}]}",
 	} {

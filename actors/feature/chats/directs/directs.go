@@ -72,6 +72,9 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	if me == other {
 		return nil, errCannotMessageSelf
 	}
+	if err := entity.RequirePermission(tx, pb.Op_CREATE_CHATS); err != nil && !haveMet(tx, me, other) {
+		return nil, err
+	}
 	if access, _ := accessRows.Get(tx, accessKey(tx, me)); access.GetBlocked() {
 		return nil, errRecipientBlocked
 	}
@@ -90,20 +93,25 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	return resp, err
 }
 
+// haveMet reports whether the conversation exists, and belongs to the present accounts of both users.
+func haveMet(v entity.Viewer, me, other string) bool {
+	mine, _ := conversation.Member(v, me)
+	theirs, _ := conversation.Member(v, other)
+	return mine != nil && theirs != nil
+}
+
 // openWith creates or reopens the conversation with other, whose privacy rules gave the answer said. The dialog is
 // created on opening, although lists omit a request without messages, because the first message would otherwise
 // need an ask.
 func openWith(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) (*pb.OpenDirectResponse, error) {
 	me := tx.Caller().User
 	exists := conversation.Info.Has(tx)
-	mine, _ := conversation.Member(tx, me)
-	theirs, _ := conversation.Member(tx, other)
-	meets := mine == nil || theirs == nil // First contact, which includes the reuse of an erased user's ID.
+	meets := !haveMet(tx, me, other) // First contact, which includes the reuse of an erased user's ID.
 	if exists && meets {
 		conversation.Readmit(tx, me, other)
-		mine, _ = conversation.Member(tx, me)
-		theirs, _ = conversation.Member(tx, other)
 	}
+	mine, _ := conversation.Member(tx, me)
+	theirs, _ := conversation.Member(tx, other)
 	if exists && (conversation.Of(tx).Type != pb.Conversation_DIRECT || mine == nil || theirs == nil) { // An ID collision, with probability 2^-52.
 		return nil, errDirectIDCollision.With(other)
 	}

@@ -40,6 +40,10 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 	if err != nil {
 		return nil, err
 	}
+	if skipsInvitations(tx) {
+		added, err := addDirectly(tx, page.UserIds)
+		return &pb.InviteAllResponse{UserIds: added, Cursor: page.Cursor}, err
+	}
 	all, err := admitAll(tx, page.UserIds, conversation.Addable(tx, page.UserIds, page.Acquainted), false)
 	return &pb.InviteAllResponse{UserIds: all.GetUserIds(), Invited: all.GetInvited(), Refused: all.GetRefused(), Cursor: page.Cursor}, err
 }

@@ -237,12 +237,27 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := entity.RequirePermission(tx, pb.Op_CHANGE_MEMBERS); err != nil && !hasBlockedMember(tx) {
+		return nil, err
+	}
 	if tx.Caller().Repeated && me.Role == pb.Role_OWNER || !transferOwnership(tx, me) { // A restore may have lost the chosen successor.
 		return nil, errOwnerCannotLeave
 	}
 	conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
 	reviewInvitations(tx, me)
 	return &pb.LeaveResponse{}, nil
+}
+
+// hasBlockedMember reports whether the caller has blocked a member. A block does not hide a group's messages, so leaving
+// is the only escape. It is false in a channel, where the answer would reveal a subscriber.
+func hasBlockedMember(tx *entity.Tx) bool {
+	if conversation.HidesMembers(tx) {
+		return false
+	}
+	blocked := entity.AskOptional[*pb.BlockedUsersResponse](tx, &pb.BlockedUsersRequest{}).GetUsers()
+	return slices.ContainsFunc(blocked, func(user uint64) bool {
+		return conversation.CurrentMembers.Has(tx, pb.CurrentMemberKey{User: user})
+	})
 }
 
 // exitEvent returns the last event for a departing member: said, or the anonymous SubscriberLeft in a

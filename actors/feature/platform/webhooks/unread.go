@@ -33,14 +33,14 @@ const (
 	maxUnreadScan = 32
 )
 
-// isWatched reports whether the conversation's unread messages are reported.
+// isWatched reports whether the conversation's unread messages are reported. A channel's subscribers are anonymous.
 func isWatched(v entity.Viewer) bool {
 	if unreadDelay.Of(v) == 0 {
 		return false
 	}
 	info := conversation.Of(v)
 	t := info.GetType()
-	return !info.GetLarge() && (t == pb.Conversation_DIRECT || t == pb.Conversation_GROUP || t == pb.Conversation_CHANNEL)
+	return !info.GetLarge() && (t == pb.Conversation_DIRECT || t == pb.Conversation_GROUP)
 }
 
 func watchForUnread(tx *entity.Tx, sent *pb.MessageSent) error {
