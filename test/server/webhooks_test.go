@@ -175,7 +175,8 @@ func TestWebhooks_ReloadedCheckMasksUsersText(t *testing.T) {
 	}
 	chat, err := id.Int64()
 	must(t, err)
-	reply, err := s.CallAs(entity.KeyCaller(s.Tenants.Named("demo").Number, "shop", "ann"), "Messages.Send",
+	tenant := s.Tenants.Named("demo").Number
+	reply, err := s.CallOn(entity.Conversation(tenant, uint64(chat)), entity.KeyCaller(tenant, "shop", "ann"), "Messages.Send",
 		&pb.SendRequest{ConversationId: uint64(chat), Content: pb.TextContent(number)})
 	must(t, err)
 	if reply.(*pb.SendResponse).Rewritten {
