@@ -1215,9 +1215,9 @@ const file_actors_feature_chats_directs_directs_proto_rawDesc = "" +
 	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideB\x04\xb0\xb5\x18\x01R\x04side\x12\x1a\n" +
 	"\bdeclined\x18\x04 \x01(\bR\bdeclined:a\x9a\xb5\x18]\b\xb8\x01\x1a4to stop messages from people you blocked or declined*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"v\n" +
 	"\fRequestQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:C\x9a\xb5\x18?\b\xb9\x01\x1a+to limit how many message requests you send*\adialogs0\x01@\x01X\x012\xc6\a\n" +
-	"\aDirects\x12U\n" +
-	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x14\x8a\xb5\x18\x10\b\x02\"\auser_id@\x01\x98\x02\x02\x12`\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:C\x9a\xb5\x18?\b\xb9\x01\x1a+to limit how many message requests you send*\adialogs0\x01@\x01X\x012\xca\a\n" +
+	"\aDirects\x12Y\n" +
+	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x18\x8a\xb5\x18\x14\b\x02\"\auser_id@\x01\x98\x02\x02\xc2\x02\x01\x01\x12`\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptDirectRequest\x1a\x1d.kith.v1.AcceptDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12h\n" +
 	"\aDecline\x12\x1d.kith.v1.DeclineDirectRequest\x1a\x1e.kith.v1.DeclineDirectResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12b\n" +
 	"\x05Clear\x12\x1b.kith.v1.ClearDirectRequest\x1a\x1c.kith.v1.ClearDirectResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12l\n" +

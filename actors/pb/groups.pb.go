@@ -5637,7 +5637,7 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x801\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xfc0\n" +
 	"\x06Groups\x12m\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"(\x8a\xb5\x18$\b\x02\x18\x01@\x01p\x05\x98\x02\x01\xca\x02\x13details.external_id\xd0\x02\x02\x12P\n" +
 	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12h\n" +
@@ -5652,8 +5652,8 @@ const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x0fVoidInvitations\x12\x1f.kith.v1.VoidInvitationsRequest\x1a .kith.v1.VoidInvitationsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
 	"\vInvitations\x12\x1b.kith.v1.InvitationsRequest\x1a\x1c.kith.v1.InvitationsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12m\n" +
-	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Z\n" +
-	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\"\x8a\xb5\x18\x1e\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\xc2\x02\x01\x03\x12_\n" +
+	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12V\n" +
+	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\xe0\x01\x01\x12_\n" +
 	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xe0\x01\x01\xc2\x02\x01\x03\x12S\n" +
 	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12Y\n" +
 	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xc2\x02\x01\x03\x12b\n" +

@@ -498,7 +498,7 @@ var DialogsMarkUnread = Method[MarkUnreadRequest, MarkUnreadResponse]{MethodInfo
 // `too_many_message_requests` beyond `max_requests_per_day`.
 //
 // A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their
-// limit of messages, which they can notice.
+// limit of messages, which they can notice. If `users_create_chats` is off, a user can open only an existing conversation.
 var DirectsOpen = Method[OpenDirectRequest, OpenDirectResponse]{MethodInfo{Name: "Directs.Open"}}
 
 // DirectsAccept accepts a message request and moves it to the caller's chat list. Replying, reacting or calling
@@ -659,6 +659,8 @@ var GroupsDecline = Method[DeclineInvitationRequest, DeclineInvitationResponse]{
 // blocked the user who added them. If no remaining member qualifies, Leave fails with
 // `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks.
 // Erasing the owner's account follows the same rules.
+//
+// If `users_change_members` is off, a user can leave only if they have blocked another member.
 var GroupsLeave = Method[LeaveRequest, LeaveResponse]{MethodInfo{Name: "Groups.Leave"}}
 
 // GroupsRemove removes a user from a conversation and, unless `no_ban` is set, bans them. It requires the BAN

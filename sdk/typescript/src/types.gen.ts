@@ -497,7 +497,7 @@ export interface Methods {
    * `too_many_message_requests` beyond `max_requests_per_day`.
    *
    * A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their
-   * limit of messages, which they can notice.
+   * limit of messages, which they can notice. If `users_create_chats` is off, a user can open only an existing conversation.
    */
   'Directs.Open': [OpenDirectRequest, OpenDirectResponse];
   /**
@@ -664,6 +664,8 @@ export interface Methods {
    * blocked the user who added them. If no remaining member qualifies, Leave fails with
    * `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks.
    * Erasing the owner's account follows the same rules.
+   *
+   * If `users_change_members` is off, a user can leave only if they have blocked another member.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**

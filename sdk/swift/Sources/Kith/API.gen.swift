@@ -148,7 +148,7 @@ extension API {
         /// `too_many_message_requests` beyond `max_requests_per_day`.
         ///
         /// A request that was blocked, declined or sent to a minor looks unanswered. Unblocking a sender renews their
-        /// limit of messages, which they can notice.
+        /// limit of messages, which they can notice. If `users_create_chats` is off, a user can open only an existing conversation.
         public static var open: APIMethod<OpenDirectRequest, OpenDirectResponse> { APIMethod("Directs.Open") }
         /// Directs.Accept accepts a message request and moves it to the caller's chat list. Replying, reacting or calling
         /// Open also accepts it. The sender receives OwnRightsChanged, and can now see the caller's read receipts.
@@ -243,6 +243,8 @@ extension API {
         /// blocked the user who added them. If no remaining member qualifies, Leave fails with
         /// `owner_cannot_leave`. The search covers the admins and 1,000 members, and checks 20 candidates for blocks.
         /// Erasing the owner's account follows the same rules.
+        ///
+        /// If `users_change_members` is off, a user can leave only if they have blocked another member.
         public static var leave: APIMethod<LeaveRequest, LeaveResponse> { APIMethod("Groups.Leave") }
         /// Groups.Remove removes a user from a conversation and, unless `no_ban` is set, bans them. It requires the BAN
         /// right, and the caller must outrank the user. It also cancels the user's pending invitation or join request.
@@ -12735,7 +12737,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "8561047c18143326"
+    static let schemaVersion = "87ccb166dac36100"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
