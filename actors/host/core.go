@@ -188,7 +188,7 @@ const (
 	defaultMaxUnreleased    = 65536
 	defaultMaxIndexJobs     = 256 << 10
 	defaultMaxLoadedBytes   = 1 << 30
-	defaultIdleAfter        = 5 * time.Minute
+	defaultIdleAfter        = 5 * time.Minute // 2 s saves an eighth of the memory, but costs 9% more CPU time and raises p99 (kith load day).
 	defaultShortIdleAfter   = 500 * time.Millisecond
 )
 
