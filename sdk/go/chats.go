@@ -30,37 +30,82 @@ type Chat struct {
 	Dialog      *api.DialogItem // the type, settings, read markers and more
 	IsRequest   bool            // a message request; see Client.Accept and Client.Decline
 	Encrypted   bool            // end-to-end encrypted, so sending fails with the reason "encryption_required"
+
+	// The app's own data, which its backend sets. Each is empty if the chat has none.
+	ExternalID string // such as "booking:1042"
+	CustomType string // such as "booking"
+	Metadata   string
 }
 
 // Chats returns the chat list: pinned chats first, and then the most recent. It includes archived and hidden chats
 // and message requests. To separate them, check Dialog.Settings and IsRequest.
 func (c *Client) Chats() Observable[[]Chat] {
+	return c.chatsWhere(func(*api.DialogItem) bool { return true })
+}
+
+// ChatsOfType is like Chats, but has only the chats with a CustomType. An empty type selects the chats without one.
+func (c *Client) ChatsOfType(customType string) Observable[[]Chat] {
+	return c.chatsWhere(func(d *api.DialogItem) bool { return d.GetInfo().GetDetails().GetCustomType() == customType })
+}
+
+// UnreadCount returns the number of unread messages, including message requests, but not muted, archived and hidden chats.
+func (c *Client) UnreadCount() Observable[int] {
+	return Observable[int]{c, c.ctx, &c.chatsChanged, func() (n int) {
+		for _, unread := range c.unreadByType() {
+			n += unread
+		}
+		return n
+	}}
+}
+
+// UnreadCountByType splits UnreadCount by the chats' CustomType. It omits the types that have nothing unread.
+func (c *Client) UnreadCountByType() Observable[map[string]int] {
+	return Observable[map[string]int]{c, c.ctx, &c.chatsChanged, c.unreadByType}
+}
+
+func (c *Client) chatsWhere(matches func(*api.DialogItem) bool) Observable[[]Chat] {
 	return Observable[[]Chat]{c, c.ctx, &c.chatsChanged, func() (list []Chat) {
 		for _, ch := range c.sortedChats() {
-			if d := ch.dialog; !d.GetState().GetDeleted() {
-				title := cmp.Or(d.GetInfo().GetName(), ch.peerName, titleUser(d))
-				last := ch.lastMessage()
-				if last != nil {
-					last.Receipt = ch.receiptOf(last, c.owner.User)
-				}
-				list = append(list, Chat{d.ConversationId, title, int(d.GetState().GetUnread()), last, d, isRequest(d), d.GetInfo().GetEncrypted()})
+			if !ch.dialog.GetState().GetDeleted() && matches(ch.dialog) {
+				list = append(list, ch.listEntry(c.owner.User))
 			}
 		}
 		return list
 	}}
 }
 
-// UnreadCount returns the number of unread messages, including message requests, but not muted, archived and hidden chats.
-func (c *Client) UnreadCount() Observable[int] {
-	return Observable[int]{c, c.ctx, &c.chatsChanged, func() (n int) {
-		now := c.opts.Now().UnixMilli()
-		for _, ch := range c.chats {
-			if s := ch.dialog.Settings; s.GetMutedUntil() <= now && !s.GetArchived() && !s.GetHidden() {
-				n += int(ch.dialog.GetState().GetUnread())
-			}
+func (ch *chat) listEntry(me string) Chat {
+	d := ch.dialog
+	last := ch.lastMessage()
+	if last != nil {
+		last.Receipt = ch.receiptOf(last, me)
+	}
+	details := d.GetInfo().GetDetails()
+	return Chat{
+		ID:          d.ConversationId,
+		Title:       cmp.Or(d.GetInfo().GetName(), ch.peerName, titleUser(d)),
+		Unread:      int(d.GetState().GetUnread()),
+		LastMessage: last,
+		Dialog:      d,
+		IsRequest:   isRequest(d),
+		Encrypted:   d.GetInfo().GetEncrypted(),
+		ExternalID:  details.GetExternalId(),
+		CustomType:  details.GetCustomType(),
+		Metadata:    details.GetMetadata(),
+	}
+}
+
+// unreadByType counts the unread messages of each custom type. c.mu must be held.
+func (c *Client) unreadByType() map[string]int {
+	counts := map[string]int{}
+	now := c.opts.Now().UnixMilli()
+	for _, ch := range c.chats {
+		unread := int(ch.dialog.GetState().GetUnread())
+		if s := ch.dialog.Settings; unread > 0 && s.GetMutedUntil() <= now && !s.GetArchived() && !s.GetHidden() {
+			counts[ch.dialog.GetInfo().GetDetails().GetCustomType()] += unread
 		}
-		return n
-	}}
+	}
+	return counts
 }
 
 // isRequest reports whether a chat is a message request that the user has not accepted.

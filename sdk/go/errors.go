@@ -52,6 +52,10 @@ func (e *Error) Error() string { return fmt.Sprintf("kith: %s (%s)", e.Message, 
 // Unwrap returns the underlying network or storage error, if any.
 func (e *Error) Unwrap() error { return e.cause }
 
+// ErrorOf returns the Error in a non-nil error from this package or from package transport. Any other error counts as a
+// network error, with the code [CodeOffline].
+func ErrorOf(err error) *Error { return toError(err) }
+
 func newError(code Code, format string, args ...any) *Error {
 	err := fmt.Errorf(format, args...)
 	retryable := code == CodeOffline || code == CodeExhausted || code == CodeOverloaded || code == CodeUnknown

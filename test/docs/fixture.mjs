@@ -82,6 +82,16 @@ class Reader {
       await symlink(resolvePath(`${from}node_modules/${name}`), join(this.dir, 'node_modules', name));
   }
 
+  /** hasServerClient makes `@kith/sdk/server` load the SDK's sources, which is much faster than packing them. */
+  async hasServerClient() {
+    await mkdir(join(this.dir, 'node_modules/@kith/sdk'), { recursive: true });
+    await this.adds('node_modules/@kith/sdk/package.json', '{"exports": {"./server": "./server.ts"}}');
+    await symlink(
+      resolvePath('../../sdk/typescript/src/server.ts'),
+      join(this.dir, 'node_modules/@kith/sdk/server.ts'),
+    );
+  }
+
   /** runs runs shell commands to completion, and returns their output. */
   async runs(commands) {
     return (await promisify(execFile)('bash', ['-ec', commands], { cwd: this.dir, env: this.env })).stdout;

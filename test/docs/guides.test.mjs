@@ -178,14 +178,16 @@ async function backend(reader, edit = (config) => config) {
   const code = Object.fromEntries((await codeBlocks('backend')).map((b) => [b.name, b.code]));
   await reader.runs(code.secret);
   await reader.adds('kith.toml', edit(code['kith.toml']));
-  await reader.adds('token.mjs', code['token.mjs']);
   const ready = JSON.parse(await reader.starts('kith serve --json', /^({.*"internal".*})\n/m));
   const at = new URL(ready.http).host;
   reader.env.KITH_LISTEN__INTERNAL = new URL(ready.internal).host;
+  await reader.hasServerClient();
+  for (const name of ['token.mjs', 'shop.mjs', 'hooks.mjs'])
+    await reader.adds(name, code[name].replace(defaultAddress, at));
   const runs = (commands) => reader.runs(commands.replaceAll(defaultAddress, at));
   const sign = (user) =>
     runs(
-      `node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('${user}', 'phone'))"`,
+      `node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(await token('${user}', 'phone'))"`,
     );
   const createKey = async (scopes) => (await runs(`kith key create test --scope ${scopes}`)).trim();
   const caller = (token, user) => async (method, request) => {
@@ -260,7 +262,7 @@ test('a backend signs tokens, manages a group with a key, and fetches a file as 
   reader.env.TOKEN = await sign('ann');
   const ann = caller(reader.env.TOKEN);
   const { conversation_id } = await ann('Groups.Create', { request_id: 'own', name: 'Notes' });
-  assert.doesNotMatch(await runs(code.key), /"status"/);
+  assert.match(await runs(`${code.key}node shop.mjs`), /user_id: 'zoe'/);
 
   const { ref } = JSON.parse(
     await runs(
@@ -279,6 +281,28 @@ test('a backend signs tokens, manages a group with a key, and fetches a file as 
     await runs(`curl -s "http://${defaultAddress}/v1/files/$REF" -H "Authorization: Bearer $KEY"`),
     /requires a key with the moderate scope/,
   ); // Without a user, a server key can download only reported files.
+});
+
+test("the backend guide's handler masks a phone number", async (reader) => {
+  const receiver = await reader.link();
+  reader.env.WEBHOOK_SECRET = `whsec_${randomBytes(32).toString('base64')}`;
+  const webhook = `[tenants.acme.webhook]
+    url = "${receiver.url}"
+    secret = "${reader.env.WEBHOOK_SECRET}"
+    check = "refuse"
+    insecure_http = true
+    insecure_private_addresses = true`;
+  const { sign, caller } = await backend(reader, (config) => config + webhook);
+  await reader.adds(
+    'main.mjs',
+    `import { createServer } from 'node:http';
+    import { handler } from './hooks.mjs';
+    const server = createServer(handler).listen(0, '127.0.0.1', () => console.log('port', String(server.address().port)));`,
+  );
+  receiver.to = await reader.starts('node main.mjs', /port (\d+)\n/);
+  const ann = caller(await sign('ann'));
+  const { conversation_id } = await ann('Groups.Create', { request_id: '1', name: 'Call +44 7700 900123' });
+  assert.equal((await ann('Groups.Get', { conversation_id })).name, 'Call [hidden]');
 });
 
 /**

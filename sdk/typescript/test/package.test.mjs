@@ -37,8 +37,22 @@ const usagePrelude = `
   () => kith.call('Messages.Send', { conversation_id: 'one' });
 `;
 
+/** The server client's types must fit Node's, and catch mistakes. */
+const serverUsage = `
+  import { createServer } from 'node:http';
+  import type { KithServerClient } from '@kith/sdk/server';
+  export * from '@kith/sdk/server';
+  (kith: KithServerClient) => {
+    createServer(kith.webhookHandler({ onEvent: (e) => e.type === 'message.sent' && e.data.event.body.content }));
+    // @ts-expect-error
+    kith.webhookHandler({ onEvent: (e) => e.type === 'message.snet' });
+    // @ts-expect-error
+    kith.pages('Users.Get', { user_id: 'ann' });
+  };
+`;
+
 const limits = { timeout: 300_000 };
-let server, network, sdk;
+let server, network, sdk, serverSdk;
 
 before(async () => {
   server = await Server.start('tenants.demo.accounts=kith');
@@ -53,10 +67,12 @@ before(async () => {
   await save('client.mts', readmeCode('client.mts').replace('http://127.0.0.1:8000', network.url));
   await save('usage.mts', usagePrelude + readmeCode('usage.mts'));
   await save('chat.mts', await readFile(source('example/chat.mts')));
+  await save('server.mts', serverUsage);
   const flags = ['--strict', '--module', 'nodenext', '--types', 'node', '--typeRoots', source('node_modules/@types')];
-  await run(source('node_modules/.bin/tsc'), ...flags, 'client.mts', 'usage.mts', 'chat.mts');
+  await run(source('node_modules/.bin/tsc'), ...flags, 'client.mts', 'usage.mts', 'chat.mts', 'server.mts');
   await save('sdk.mjs', "export * from '@kith/sdk';");
   sdk = await import(join(cwd, 'sdk.mjs'));
+  serverSdk = await import(join(cwd, 'server.mjs'));
 }, limits);
 
 after(async () => {
@@ -240,6 +256,7 @@ test('API.md names every export and client member', limits, async (t) => {
   const kith = await open(t, 'ivy');
   const reference = await readFile(source('API.md'), 'utf8');
   const objects = [sdk, kith, kith.outbox, kith.timeline(1), sdk.KithClient.prototype, sdk.KithAuth.prototype];
+  objects.push(serverSdk, serverSdk.KithServerClient.prototype);
   const names = objects.flatMap(Object.getOwnPropertyNames).filter((name) => name !== 'constructor');
   const missing = names.filter((name) => !new RegExp(`(\`|# )${name}\\b`).test(reference));
   assert.deepEqual(missing, []);

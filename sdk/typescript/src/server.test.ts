@@ -1,0 +1,139 @@
+// Tests the server client's failures, with a fake network. test/package.test.mjs runs it against a real server.
+
+import { exportPKCS8, generateKeyPair, jwtVerify } from 'jose';
+import { Webhook } from 'standardwebhooks';
+import { afterEach, beforeEach, expect, expectTypeOf, test, vi } from 'vitest';
+import { KithServerClient, type ServerOptions, type WebhookHandlers } from './server.ts';
+import type { MessagesUnread } from './types.ts';
+
+const url = 'http://kith.test';
+const webhookSecret = `whsec_${btoa('a secret with at least 24 bytes')}`;
+
+interface Sent {
+  headers: Headers;
+  body: Record<string, string>;
+  at: number;
+}
+
+/** connect returns a client whose requests `respond` answers. */
+function connect(respond: (request: Sent, index: number) => Response, options: Partial<ServerOptions> = {}) {
+  const sent: Sent[] = [];
+  const send: typeof fetch = async (_, init) => {
+    sent.push({ headers: new Headers(init!.headers), body: JSON.parse(init!.body as string), at: Date.now() });
+    return respond(sent.at(-1)!, sent.length - 1);
+  };
+  return { kith: new KithServerClient({ url, key: 'key', fetch: send, ...options }), sent };
+}
+
+const problem = (code: string, retryAfter = 0): Response =>
+  Response.json({ code, detail: code }, { status: 400, headers: { 'Retry-After': `${retryAfter}` } });
+
+/** settled runs the timers, and returns a promise's value or error. */
+async function settled(promise: Promise<unknown>): Promise<unknown> {
+  const result = promise.catch((error) => error);
+  await vi.runAllTimersAsync();
+  return result;
+}
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }));
+afterEach(() => void vi.useRealTimers());
+
+test('a call is retried with one idempotency key, after the delay that the server asks for', async () => {
+  const { kith, sent } = connect((_, i) => {
+    if (i === 0) throw new TypeError('the response was lost');
+    return i === 1 ? problem('exhausted', 20) : Response.json({ conversation_id: 7 });
+  });
+  expect(await settled(kith.call('Groups.Create', { name: 'Club' }))).toEqual({ conversation_id: 7 });
+  expect(sent[2]!.at - sent[1]!.at).toBe(20_000);
+  await kith.call('Groups.Create', { name: 'Club' });
+  await kith.call('Groups.Create', { name: 'Club', request_id: 'own' });
+  const [first, ...rest] = sent.map(({ headers }) => headers.get('Idempotency-Key'));
+  expect(rest).toEqual([first, first, expect.not.stringMatching(first!), null]);
+});
+
+test.each([
+  ['a permanent error', 'denied', 0, 1],
+  ['a long delay', 'exhausted', 3600, 1],
+  ['the last retry', 'overloaded', 1, 3],
+])('a call fails after %s', async (_, code, retryAfter, attempts) => {
+  const { kith, sent } = connect(() => problem(code, retryAfter), { maxRetries: 2 });
+  expect(await settled(kith.call('Users.List', {}))).toMatchObject({ code });
+  expect(sent).toHaveLength(attempts);
+});
+
+test('asUser names the user in UTF-8, and never falls back to the tenant', async () => {
+  const { kith, sent } = connect(() => Response.json({}));
+  await kith.asUser('é').call('Dialogs.List', {});
+  await kith.call('Users.List', {});
+  expect(sent.map(({ headers }) => headers.get('Kith-User'))).toEqual(['\xc3\xa9', null]);
+  for (const id of ['', ' ann', 'ann\n', undefined]) expect(() => kith.asUser(id!)).toThrow('user ID');
+});
+
+test('pages continues past an empty page', async () => {
+  const pages = [{ users: [{ user_id: 'ann' }], cursor: 'a' }, { cursor: 'b' }, { users: [{ user_id: 'bob' }] }];
+  const { kith, sent } = connect((_, i) => Response.json(pages[i]));
+  const ids: unknown[] = [];
+  for await (const { users = [] } of kith.pages('Users.List', {})) ids.push(...users.map((user) => user.user_id));
+  expect(ids).toEqual(['ann', 'bob']);
+  expect(sent.map(({ body }) => body.cursor)).toEqual([undefined, 'a', 'b']);
+});
+
+test('upsertUsers answers in order, and stops at a failure that names its user', async () => {
+  const users = Array.from({ length: 100 }, (_, i) => ({ user_id: `${i}` }));
+  const { kith, sent } = connect(({ body }) =>
+    body.user_id === '20' ? problem('invalid') : Response.json({ created: body.user_id === '1' }),
+  );
+  expect((await kith.upsertUsers(users.slice(0, 3))).map(({ created }) => created)).toEqual([false, true, false]);
+  await expect(kith.upsertUsers(users)).rejects.toMatchObject({ code: 'invalid', params: { user_id: '20' } });
+  expect(sent.length).toBeLessThan(50);
+});
+
+test('a token can be signed with a private key, and its claims cannot replace the user', async () => {
+  const { privateKey, publicKey } = await generateKeyPair('EdDSA', { extractable: true });
+  const signingKey = await exportPKCS8(privateKey);
+  const kith = new KithServerClient({ url, signingKey, algorithm: 'EdDSA', keyId: 'new', tenant: 'acme' });
+  const token = await kith.createToken('ann', 'phone', { expiresIn: 60, claims: { aud: 'chat', sub: 'bob' } });
+  const { payload, protectedHeader } = await jwtVerify(token, publicKey, { audience: 'chat' });
+  expect(payload).toMatchObject({ sub: 'ann', device: 'phone', tenant: 'acme', exp: payload.iat! + 60 });
+  expect(protectedHeader.kid).toBe('new');
+  await expect(kith.createToken('ann', '')).rejects.toMatchObject({ code: 'invalid' });
+});
+
+function sign(body: string, at = new Date()): Record<string, string> {
+  return {
+    'webhook-id': 'first',
+    'webhook-timestamp': `${Math.floor(at.getTime() / 1000)}`,
+    'webhook-signature': new Webhook(webhookSecret).sign('first', at, body),
+  };
+}
+
+test('verifyWebhook types an event, and rejects a changed, old or unsigned one', () => {
+  const kith = new KithServerClient({ url, webhookSecret });
+  const body = JSON.stringify({ type: 'messages.unread', data: { event: { body: { unread: 2 } } } });
+  const webhook = kith.verifyWebhook(new TextEncoder().encode(body), new Headers(sign(body)));
+  if (webhook.type !== 'messages.unread') throw new Error(`the type is ${webhook.type}`);
+  expectTypeOf(webhook.data.event.body).toEqualTypeOf<MessagesUnread>();
+  expect([webhook.id, webhook.data.event.body.unread]).toEqual(['first', 2]);
+  for (const headers of [sign('{}'), sign(body, new Date(Date.now() - 600_000)), {}])
+    expect(() => kith.verifyWebhook(body, headers)).toThrow(expect.objectContaining({ code: 'unauthorized' }));
+});
+
+test('the handler accepts a text only if onCheck does', async () => {
+  const check = JSON.stringify({ type: 'message.check', data: {} });
+  async function post(handlers: WebhookHandlers, body = check, headers = sign(check)): Promise<unknown[]> {
+    const request = (async function* () {
+      yield new TextEncoder().encode(body);
+    })();
+    const response = { writeHead: vi.fn(), end: vi.fn() };
+    const handle = new KithServerClient({ url, webhookSecret }).webhookHandler({ onError() {}, ...handlers });
+    await handle(Object.assign(request, { headers }), response);
+    return [response.writeHead.mock.lastCall![0], response.end.mock.lastCall![0]];
+  }
+  expect(await post({ onCheck() {} })).toEqual([200, '{}']);
+  expect(await post({ onCheck: ({ data }) => ({ refused: !data.texts.length }) })).toEqual([200, '{"refused":true}']);
+  expect(await post({ onCheck: () => Promise.reject(new Error('down')) })).toEqual([500, undefined]);
+  expect(await post({})).toEqual([500, undefined]);
+  expect(await post({ onCheck() {} }, check, {})).toEqual([401, undefined]);
+  const huge = check.padEnd(5 << 20);
+  expect(await post({ onCheck() {} }, huge, sign(huge))).toEqual([401, undefined]);
+});
