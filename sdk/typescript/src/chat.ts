@@ -1,7 +1,9 @@
 import type { Core } from './core.ts';
 import { compareDialogs, folderOf, isMuted, type Dialog } from './dialog.ts';
+import { messagesOf, type Message as MessageEvent } from './log.ts';
 import { fromEvent, type Message } from './message.ts';
 import type { SentMessages } from './outbox.ts';
+import { loadLatest } from './paging.ts';
 import type { ContactName, DialogItem, PersonItem } from './types.ts';
 
 /** Chat is an entry of the chat list. */
@@ -12,7 +14,7 @@ export interface Chat {
   title: string;
   /** The number of unread messages. */
   unread: number;
-  /** The latest message that the server has accepted. */
+  /** The latest message that the server has accepted. If that is deleted, it is the one before it. */
   lastMessage?: Message;
   /** The other user's ID in a direct chat. */
   peer?: string;
@@ -24,6 +26,12 @@ export interface Chat {
   encrypted: boolean;
   /** Set for an encrypted chat that the user is no longer in. This device keeps its history, read-only. */
   isFormer: boolean;
+  /** The chat's ID in your app, such as `booking:1042`. */
+  externalId?: string;
+  /** The kind of chat in your app, such as `booking`. Only your backend can set it. */
+  customType?: string;
+  /** Your app's data for the chat, often JSON. */
+  metadata?: string;
   /** The API's item, with all other fields. */
   dialog: DialogItem;
 }
@@ -45,24 +53,57 @@ export function listChats(core: Core, { ids }: SentMessages): Chat[] {
     .filter(isListed)
     .sort(compareDialogs)
     .map((dialog) => {
-      const { conversation_id: id = 0, peer, state: { last, unread = 0 } = {} } = dialog;
+      const { conversation_id: id = 0, peer, info, state: { unread = 0 } = {} } = dialog;
+      const last = lastMessageOf(core, dialog);
       return {
         id,
-        title: dialog.info?.name || (peer ? displayName(people.recentPerson(peer)) : ''),
+        title: info?.name || (peer ? displayName(people.recentPerson(peer)) : ''),
         unread,
-        lastMessage:
-          last?.type === 'MessageSent' && !last.body.revoked ? fromEvent(core, id, last, ids, dialog.state) : undefined,
+        lastMessage: last && fromEvent(core, id, last, ids, dialog.state),
         peer,
         muted: isMuted(dialog, serverNow()),
         archived: Boolean(dialog.settings?.archived),
         isRequest: dialog.side === 'ASKED',
-        encrypted: Boolean(dialog.info?.encrypted),
+        encrypted: Boolean(info?.encrypted),
         isFormer: Boolean(dialog.former),
+        externalId: info?.details?.external_id,
+        customType: info?.details?.custom_type,
+        metadata: info?.details?.metadata,
         dialog,
       };
     });
 }
 
+/** The dialogs whose history has been requested. Any change replaces a dialog, and so allows another request. */
+const requested = new WeakSet<Dialog>();
+
+/** lastMessageOf skips deleted messages. If the cache has no earlier one, it fetches the latest page of history. */
+function lastMessageOf(core: Core, dialog: Dialog): MessageEvent | undefined {
+  const last = dialog.state?.last;
+  if (last?.type !== 'MessageSent') return;
+  if (!last.body.revoked) return last;
+  const id = dialog.conversation_id!;
+  const log = core.store.log(id);
+  const previous = messagesOf(log.value).findLast((message) => !message.body.revoked);
+  if (!previous && log.value.before && core.connection.connected.value && !requested.has(dialog)) {
+    requested.add(dialog);
+    const load = () => loadLatest(core, id).catch(() => requested.delete(dialog));
+    queueMicrotask(() => core.throttle.throttled(load, log)); // A computed signal must not change others.
+  }
+  return previous;
+}
+
 /** countUnread returns the number for an app's badge. */
 export const countUnread = (chats: readonly Chat[]): number =>
   chats.reduce((sum, chat) => sum + (chat.muted || chat.archived ? 0 : chat.unread), 0);
+
+/** unreadCountByType splits `unreadCount` by custom type. The key '' is for chats without one. It has no zero counts. */
+export function unreadCountByType(chats: readonly Chat[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const chat of chats) {
+    const { customType = '' } = chat;
+    const unread = countUnread([chat]);
+    if (unread) counts.set(customType, (counts.get(customType) ?? 0) + unread);
+  }
+  return counts;
+}

@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { KithAuth } from './auth.ts';
-import { KithClient, KithError, memoryStorage, type ClientOptions } from './index.ts';
+import { KithClient, KithError, memoryStorage, unreadCountByType, type ClientOptions } from './index.ts';
 
 const tokenOf = (sub: string, claims = {}) => `header.${btoa(JSON.stringify({ sub, ...claims }))}.signature`;
 const message = (seq: number, text: string, by = 'bob') => ({
@@ -81,6 +81,36 @@ test('editing a caption keeps the photo', async () => {
   expect(kith.outbox.items.value[0]?.request).toMatchObject({
     content: { image: { media: { ref: 'a' }, caption: 'new' } },
   });
+  await kith.close();
+});
+
+test("a chat's app data and the unread totals follow a change of its type", async () => {
+  const { kith, push, reply } = await open();
+  await push(message(6, 'unread'));
+  expect([...unreadCountByType(kith.chats.value)]).toEqual([['', 1]]);
+  const details = { external_id: 'booking:1', custom_type: 'booking', metadata: '{}' };
+  await push({ type: 'GroupChanged', seq: 7, body: { details } });
+  const dialog = { conversation_id: 1, info: { type: 'GROUP', details }, state: { head: 7, unread: 1 } };
+  await reply('Dialogs.Sync', { token: '7', epoch: 'first', dialogs: [{ dialog, through: 7 }] });
+  expect(kith.chats.value).toMatchObject([{ externalId: 'booking:1', customType: 'booking', metadata: '{}' }]);
+  expect([...unreadCountByType(kith.chats.value)]).toEqual([['booking', 1]]);
+  await kith.close();
+});
+
+test('the list skips a deleted last message, and fetches history only once if it has no other', async () => {
+  const { kith, timeline, push, reply, sent } = await open();
+  timeline.close();
+  let text: string | undefined;
+  kith.chats.subscribe((chats) => (text = chats[0]?.lastMessage?.text));
+  await push(message(6, 'second'));
+  await push({ type: 'MessageRevoked', seq: 7, body: { seq: 6 } });
+  expect(text).toBe('first');
+  expect(sent()).not.toContain('Messages.History');
+  await push({ type: 'MessageRevoked', seq: 8, body: { seq: 5 } });
+  expect(text).toBeUndefined();
+  const events = [5, 6].map((seq) => ({ ...message(seq, ''), body: { revoked: true } }));
+  await reply('Messages.History', { events, more_before: true });
+  expect(sent()).not.toContain('Messages.History');
   await kith.close();
 });
 

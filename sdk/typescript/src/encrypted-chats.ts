@@ -12,11 +12,6 @@ export const encryptionRequired = () =>
     reason: 'encryption_required',
   });
 
-export const metadataNotRemovable = () =>
-  new KithError('invalid', 'the file may contain a location, so it can be sent only as a document', {
-    reason: 'metadata_not_removable',
-  });
-
 const isKnown = ({ encrypted, store }: Core, chat: number) =>
   encrypted.has(chat) || store.storedThreads.has(chat) || Boolean(store.dialogs.peek().get(chat)?.info?.type);
 

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals-core';
 import type { KithClient } from './client.ts';
 import { fileUrl, requestFile } from './download.ts';
-import { checkEncrypted, encryptionRequired, metadataNotRemovable } from './encrypted-chats.ts';
+import { checkEncrypted, encryptionRequired } from './encrypted-chats.ts';
 import { isEncryptedFile } from './encrypted-refs.ts';
 import { KithError } from './errors.ts';
 import { noResponse } from './http.ts';
@@ -137,7 +137,7 @@ export class Files {
 
   async send(chat: number, file: Blob | Uint8Array, options: SendFileOptions): Promise<string> {
     const { core, outbox } = this.#kith;
-    const { source, name, mime, bytes, secret, isClean } = await this.#prepare(chat, file, options);
+    const { source, name, mime, bytes, secret, mediaError } = await this.#prepare(chat, file, options);
     if (outbox.items.peek().reduce((sum, item) => sum + sizeOf(item), this.#storingBytes + bytes) > maxQueuedBytes)
       throw new KithError('outbox_full', `the outbox is limited to ${maxQueuedBytes >> 20} MiB of files; use upload`);
     const id = randomId();
@@ -151,8 +151,7 @@ export class Files {
     };
     const media = { ref: part.as, mime, bytes: secret?.bytes ?? bytes };
     const content = options.content?.(media) ?? { file: { media, name } };
-    if (secret && !isClean && (content.image || content.video || content.voice || content.album))
-      throw metadataNotRemovable();
+    if (mediaError && (content.image || content.video || content.voice || content.album)) throw mediaError;
     const request = { conversation_id: chat, content, ...(options.reply && { reply: options.reply }) };
     this.#storingBytes += bytes;
     try {
@@ -213,7 +212,7 @@ export class Files {
   /** prepare describes the bytes to store and upload. For an encrypted chat, they are ciphertext. */
   async #prepare(chat: number, file: Blob | Uint8Array, options: FileOptions) {
     const { core } = this.#kith;
-    const plain = { ...describe(file, options), secret: undefined, isClean: false };
+    const plain = { ...describe(file, options), secret: undefined, mediaError: undefined };
     if (core.hooks.fileEncryption) await checkEncrypted(core, chat);
     if (!core.encrypted.has(chat)) return plain;
     const { encrypted, ...rest } = await this.#encryption().encrypt(

@@ -1,3 +1,4 @@
+import type { KithError } from './errors.ts';
 import type { Method } from './methods.ts';
 import type { OutboxItem, PendingFile } from './outbox-item.ts';
 import type { FileSource, TransferOptions } from './tus.ts';
@@ -22,11 +23,11 @@ export interface Hooks {
 
 /** FileEncryption handles the files of encrypted chats. */
 export interface FileEncryption {
-  /** Encrypts a file to a new key. `isClean` is true for a photo, video or sound whose metadata it has removed. */
+  /** Encrypts a file to a new key. If its metadata remains, sending it as a photo, video or sound throws `mediaError`. */
   encrypt(
     file: Blob,
     original?: boolean,
-  ): Promise<{ encrypted: Blob; mime: string; isClean: boolean; secret: NonNullable<PendingFile['secret']> }>;
+  ): Promise<{ encrypted: Blob; mime: string; mediaError?: KithError; secret: NonNullable<PendingFile['secret']> }>;
   /** Runs the next stage of a part's upload. */
   step(item: OutboxItem, index: number, ciphertext: FileSource, options: TransferOptions): Promise<void>;
   download(ref: string, signal?: AbortSignal): Promise<Blob>;

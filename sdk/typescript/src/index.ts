@@ -5,7 +5,7 @@ export { memoryStorage, type Storage } from './storage.ts';
 export { isSameSession, parseToken, randomId, type Auth, type Session } from './token.ts';
 export type { Call, Method, Reply, Request } from './methods.ts';
 export { textOf } from './text.ts';
-export { displayName, type Chat } from './chat.ts';
+export { displayName, unreadCountByType, type Chat } from './chat.ts';
 export { KithClient, type CallOptions, type HttpCallOptions, type Status } from './client.ts';
 export type { ClientOptions, Device, Plugin, PluginHandle, StartOptions } from './options.ts';
 export type { LiveState } from './live-state.ts';

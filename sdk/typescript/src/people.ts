@@ -36,6 +36,7 @@ const emptyCard: PersonItem = {
   gender: undefined,
   phone_number: undefined,
   mark: undefined,
+  custom_fields: undefined,
 };
 
 /**

@@ -12,7 +12,7 @@ import {
   useSyncExternalStore,
   type ReactNode,
 } from 'react';
-import type { Chat } from './chat.ts';
+import { countUnread, type Chat } from './chat.ts';
 import type { KithClient, Status } from './client.ts';
 import type { Message } from './message.ts';
 import type { Person } from './people.ts';
@@ -61,15 +61,28 @@ function useResource<T extends { close(): void }>(open: () => T | undefined): T 
 /** useStatus returns the state of the connection. */
 export const useStatus = (): Status => useSignal(useKith().status);
 
+/** ChatFilter selects chats. Without `customType`, it selects all. */
+export interface ChatFilter {
+  /** An empty string selects the chats without a type. */
+  customType?: string;
+}
+
+const ofType = (chats: readonly Chat[], customType?: string): readonly Chat[] =>
+  customType === undefined ? chats : chats.filter((chat) => (chat.customType ?? '') === customType);
+
 /** useChats returns the sorted chat list. An unchanged chat stays the same object. */
-export const useChats = (): readonly Chat[] => useSignal(useKith().chats);
+export function useChats({ customType }: ChatFilter = {}): readonly Chat[] {
+  const chats = useSignal(useKith().chats);
+  return useMemo(() => ofType(chats, customType), [chats, customType]);
+}
 
 /** useChat returns an entry of the chat list, or undefined if the list does not have it. */
 export const useChat = (chatId: number | undefined): Chat | undefined =>
   useSignal(useKith().chats, (chats) => chats.find((chat) => chat.id === chatId));
 
-/** useUnreadCount returns the number for a badge. It excludes muted and archived chats and message requests. */
-export const useUnreadCount = (): number => useSignal(useKith().unreadCount);
+/** useUnreadCount returns the number for a badge. It excludes muted and archived chats. */
+export const useUnreadCount = ({ customType }: ChatFilter = {}): number =>
+  useSignal(useKith().chats, (chats) => countUnread(ofType(chats, customType)));
 
 /** useUser returns a user's cached card, and fetches it if necessary. */
 export function useUser(userId: string): Person;

@@ -3,7 +3,7 @@
 
 import type { KithClient } from './client.ts';
 import type { Core } from './core.ts';
-import { checkEncrypted, encryptionRequired, metadataNotRemovable } from './encrypted-chats.ts';
+import { checkEncrypted, encryptionRequired } from './encrypted-chats.ts';
 import { encryptedPrefix, isEncryptedFile } from './encrypted-refs.ts';
 import { KithError } from './errors.ts';
 import { noResponse } from './http.ts';
@@ -137,8 +137,8 @@ function encryptionOf({ hooks }: Core) {
 }
 
 async function encryptWithPlugin(core: Core, file: Blob, { mode }: PendingFile): Promise<EncryptedPart> {
-  const { encrypted, secret, mime, isClean } = await encryptionOf(core).encrypt(file, mode === 'original');
-  if (!isClean && mode !== 'document' && mode !== 'original') throw metadataNotRemovable();
+  const { encrypted, secret, mime, mediaError } = await encryptionOf(core).encrypt(file, mode === 'original');
+  if (mediaError && mode !== 'document' && mode !== 'original') throw mediaError;
   return { encrypted, secret, fields: { media: { mime, bytes: secret.bytes } } };
 }
 

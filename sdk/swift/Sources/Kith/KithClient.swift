@@ -26,6 +26,9 @@ public final class KithClient {
     /// The total of unread messages, including message requests, but not muted, archived and hidden chats.
     public nonisolated let unreadCount = StateStream(0)
 
+    /// ``unreadCount``, split by ``Chat/customType``. It omits the types that have nothing unread.
+    public nonisolated let unreadCountByType = StateStream<[String: Int]>([:])
+
     /// True while a part of the server's cluster is down. The affected chats keep their cached state, and messages to them
     /// stay in the outbox. The client catches up by itself, and its ``status`` stays `online`.
     public nonisolated let hasUnavailableChats = StateStream(false)
@@ -178,6 +181,7 @@ public final class KithClient {
         status.finish()
         chats.finish()
         unreadCount.finish()
+        unreadCountByType.finish()
         hasUnavailableChats.finish()
         outboxItems.finish()
         eventStreams.finish()
@@ -382,6 +386,9 @@ public final class KithClient {
             return !settings.archived && !settings.hidden && settings.mutedUntil <= now
         }
         unreadCount.set(counted.reduce(0) { $0 + $1.unread })
+        var byType: [String: Int] = [:]
+        for chat in counted where chat.unread > 0 { byType[chat.customType, default: 0] += chat.unread }
+        unreadCountByType.set(byType)
     }
 
     // MARK: The session

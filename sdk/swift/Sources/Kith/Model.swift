@@ -41,6 +41,15 @@ public struct Chat: Identifiable, Equatable, Sendable {
 
     /// Whether the chat is a message request, for ``KithClient/accept(_:)`` or ``KithClient/decline(_:)``.
     public var isRequest: Bool { dialog.side == .asked }
+
+    /// The chat's ID in your app, such as `booking:1042`, or empty.
+    public var externalId: String { dialog.info?.details?.externalId ?? "" }
+
+    /// The kind of chat in your app, such as `booking`, or empty. Only your backend can set it.
+    public var customType: String { dialog.info?.details?.customType ?? "" }
+
+    /// Your app's data for the chat, or empty.
+    public var metadata: String { dialog.info?.details?.metadata ?? "" }
 }
 
 /// Whether the server has accepted a message or another outbox item.

@@ -14,6 +14,11 @@ const loadCipher = () => import('./files.ts').catch((cause) => Promise.reject(no
 
 const idOf = (ref: string) => encodeURIComponent(ref.slice(encryptedPrefix.length));
 
+const metadataNotRemovable = (): KithError =>
+  new KithError('invalid', 'the file may contain a location, so it can be sent only as a document', {
+    reason: 'metadata_not_removable',
+  });
+
 function requireFits(file: Blob): Blob {
   if (file.size <= maxEncryptedBytes) return file;
   throw new KithError('too_large', `encrypted files are limited to ${maxEncryptedBytes >> 20} MiB`);
@@ -41,7 +46,7 @@ export const fileEncryption = (
     const { withoutMetadata } = await import('./metadata.ts').catch((cause) => Promise.reject(noResponse(cause)));
     const clean = original ? undefined : await withoutMetadata(requireFits(picked));
     const file = requireFits(clean ?? picked);
-    return { ...(await encryptFile(file)), mime: file.type, isClean: Boolean(clean) };
+    return { ...(await encryptFile(file)), mime: file.type, mediaError: clean ? undefined : metadataNotRemovable() };
   },
 
   async step(item, index, ciphertext, options) {

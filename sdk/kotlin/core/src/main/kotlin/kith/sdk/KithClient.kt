@@ -94,6 +94,7 @@ class KithClient private constructor(
     private val statusState = MutableStateFlow(Status.CONNECTING)
     private val chatsState = MutableStateFlow(emptyList<Chat>())
     private val unreadState = MutableStateFlow(0)
+    private val unreadByTypeState = MutableStateFlow(emptyMap<String, Int>())
     private val eventStream = MutableSharedFlow<KithEvent>(0, MAX_BUFFERED_EVENTS, BufferOverflow.DROP_OLDEST)
     private val changedChats = HashSet<Long>()
     private val recentlyTyped = HashMap<Long, Activity>()
@@ -115,6 +116,9 @@ class KithClient private constructor(
 
     /** The total of unread messages, including message requests, but not muted, archived and hidden chats. */
     val unreadCount: StateFlow<Int> = unreadState.asStateFlow()
+
+    /** [unreadCount], split by [Chat.customType]. It omits the types that have nothing unread. */
+    val unreadCountByType: StateFlow<Map<String, Int>> = unreadByTypeState.asStateFlow()
 
     /**
      * True while a part of the server's cluster is down. The affected chats keep their cached state, and messages to them stay in
@@ -438,9 +442,9 @@ class KithClient private constructor(
 
     private fun countUnread() {
         val now = options.clock()
-        unreadState.value = chats.value
-            .filter { it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
-            .sumOf { it.unread }
+        val counted = chats.value.filter { it.unread > 0 && it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
+        unreadState.value = counted.sumOf { it.unread }
+        unreadByTypeState.value = counted.groupingBy { it.customType }.fold(0) { sum, chat -> sum + chat.unread }
     }
 
     private fun queueMessage(chatId: Long, content: Content, replyTo: Long?, upload: StoredUpload?): String {

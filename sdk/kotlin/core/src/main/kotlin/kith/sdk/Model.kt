@@ -52,6 +52,15 @@ data class Chat(val dialog: DialogItem, val peer: PersonItem?, val lastMessage: 
 
     /** Whether the chat is a message request that the user can [accept][KithClient.accept] or [decline][KithClient.decline]. */
     val isRequest: Boolean get() = dialog.side == Side.ASKED
+
+    /** The chat's ID in your app, such as `booking:1042`, or empty. */
+    val externalId: String get() = dialog.info.details.externalId
+
+    /** The kind of chat in your app, such as `booking`, or empty. Only your backend can set it. */
+    val customType: String get() = dialog.info.details.customType
+
+    /** Your app's data for the chat, or empty. */
+    val metadata: String get() = dialog.info.details.metadata
 }
 
 enum class MessageStatus { PENDING, SENT, FAILED }

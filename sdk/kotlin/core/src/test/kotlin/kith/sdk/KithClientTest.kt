@@ -32,6 +32,20 @@ class KithClientTest {
     }
 
     @Test
+    fun chatFollowsItsMetadataAndCountsByType() = test("mia") { client ->
+        val chat = client.createGroup()
+        val details = ChatDetails.newBuilder().setMetadata("paid")
+        client.call(Api.Groups.change(), ChangeGroupRequest.newBuilder().setConversationId(chat).setDetails(details).build())
+        assertEquals("", client.chats.first { it.single().metadata == "paid" }.single().customType)
+        assertEquals(emptyMap(), client.unreadCountByType.value)
+        test("leo") { leo ->
+            leo.send(leo.openDirect("mia"), "Hello")
+            leo.outbox.flush()
+        }
+        assertEquals(mapOf("" to 1), client.unreadCountByType.first { it.isNotEmpty() })
+    }
+
+    @Test
     fun uploadResumesAfterRestart() {
         val storage = MemoryStorage()
         val file = File(server.dir, "upload").apply { writeBytes(Random(1).nextBytes(2 shl 20)) }
