@@ -1,7 +1,7 @@
 import type { Chat } from '@kith/sdk';
 import { useChats, useKith, useStatus } from '@kith/sdk/react';
 import { FlashList } from '@shopify/flash-list';
-import { memo, useCallback, useMemo, useRef } from 'react';
+import { memo, useCallback, useMemo, useRef, type ReactNode } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
 import { ListCell } from './accessibility.js';
 import { ChatAvatar } from './avatar.js';
@@ -12,8 +12,14 @@ import { OrphanedMessages, StatusBanner } from './status.js';
 
 export interface ChatListProps {
   onSelect(chat: Chat): void;
+  /** Lists only the chats with this custom type. An empty string selects those without one. */
+  customType?: string;
   /** Chooses the chats to list. The default omits archived ones. */
   filter?(chat: Chat): boolean;
+  /** Returns a chat's row. A row of your own handles its presses. Keep this function the same between renders. */
+  renderRow?(chat: Chat, defaultRow: ReactNode): ReactNode;
+  /** Returns the line of text below a chat's title. Keep this function the same between renders. */
+  renderPreview?(chat: Chat, defaultPreview: string): ReactNode;
   /** Adds a button to the banner that appears when the session has ended. */
   onSignIn?(): void;
 }
@@ -25,15 +31,22 @@ const keyOf = (chat: Chat) => String(chat.id);
 const keepScrollOffset = { disabled: true };
 
 /** ChatList lists the user's chats and message requests. It fills its parent. */
-export function ChatList({ onSelect, filter = isNotArchived, onSignIn }: ChatListProps) {
+export function ChatList(props: ChatListProps) {
+  const { onSelect, customType, filter = isNotArchived, renderRow, renderPreview, onSignIn } = props;
   const { theme, strings } = useSettings();
-  const all = useChats();
+  const all = useChats({ customType });
   const isSynced = useStatus() === 'online';
   const chats = useMemo(() => all.filter(filter), [all, filter]);
   const latestOnSelect = useRef(onSelect);
   latestOnSelect.current = onSelect;
   const select = useCallback((chat: Chat) => latestOnSelect.current(chat), []);
-  const renderItem = useCallback(({ item }: { item: Chat }) => <ChatRow chat={item} onSelect={select} />, [select]);
+  const renderItem = useCallback(
+    ({ item }: { item: Chat }) => {
+      const row = <ChatRow chat={item} onSelect={select} renderPreview={renderPreview} />;
+      return <>{renderRow ? renderRow(item, row) : row}</>;
+    },
+    [select, renderRow, renderPreview],
+  );
   return (
     <View style={[common.fill, { backgroundColor: theme.background }]}>
       <StatusBanner onSignIn={onSignIn} />
@@ -54,13 +67,16 @@ export function ChatList({ onSelect, filter = isNotArchived, onSignIn }: ChatLis
   );
 }
 
-const ChatRow = memo(function ChatRow({ chat, onSelect }: { chat: Chat; onSelect(chat: Chat): void }) {
+type ChatRowProps = Pick<ChatListProps, 'onSelect' | 'renderPreview'> & { chat: Chat };
+
+const ChatRow = memo(function ChatRow({ chat, onSelect, renderPreview }: ChatRowProps) {
   const { theme, strings, locale } = useSettings();
   const { userId } = useKith();
   const last = chat.lastMessage;
   const author = useAuthorName(chat.peer ? undefined : last);
   const prefix = last?.sender === userId ? strings.you : author;
-  const preview = last ? [prefix, previewOf(last.content, strings)].filter(Boolean).join(': ') : strings.noMessages;
+  const noPreview = chat.dialog.state?.last ? strings.deletedMessage : strings.noMessages;
+  const preview = last ? [prefix, previewOf(last.content, strings)].filter(Boolean).join(': ') : noPreview;
   const title = titleOf(chat, strings);
   const time = last ? formatListTime(last.at, locale) : '';
   const badge = chat.isRequest ? strings.request : chat.unread > 0 && chat.unread.toLocaleString(locale);
@@ -83,7 +99,7 @@ const ChatRow = memo(function ChatRow({ chat, onSelect }: { chat: Chat; onSelect
         </View>
         <View style={styles.line}>
           <Label numberOfLines={1} color={theme.secondaryText} style={common.shrink}>
-            {preview}
+            {renderPreview ? renderPreview(chat, preview) : preview}
           </Label>
           {badge ? (
             <View

@@ -1,4 +1,4 @@
-import type { Chat } from '@kith/sdk';
+import type { Chat, KithClient } from '@kith/sdk';
 import { hasPermission } from '@kith/sdk/dialog';
 import { useChat, useKith, useOnline, useSignal, useStatus, useTimeline, useUser } from '@kith/sdk/react';
 import { useEffect, useMemo, useState, type ReactNode } from 'react';
@@ -17,6 +17,8 @@ import { useMenu } from './use-menu.js';
 interface CommonProps extends Pick<MessageListProps, 'renderMessage' | 'isFocused'> {
   /** The composer's text, unless the user has a draft. */
   initialText?: string;
+  /** Returns the header of an open chat. To show none, return null. */
+  renderHeader?(chat: Chat, defaultHeader: ReactNode): ReactNode;
   /** Adds a back button. */
   onBack?(): void;
   /** Opens a thread with your navigation. By default, the thread replaces the chat until the user goes back. */
@@ -56,7 +58,8 @@ export function ChatView({ chatId, userId, ...props }: ChatViewProps) {
   );
 }
 
-function OpenChat({ chat, initialText, onBack, onOpenThread, onSignIn, ...list }: CommonProps & { chat: Chat }) {
+function OpenChat(props: CommonProps & { chat: Chat }) {
+  const { chat, initialText, renderHeader, onBack, onOpenThread, onSignIn, ...list } = props;
   const [threadSeq, setThreadSeq] = useState<number>();
   useEffect(() => {
     if (!threadSeq || Platform.OS !== 'android') return;
@@ -66,6 +69,7 @@ function OpenChat({ chat, initialText, onBack, onOpenThread, onSignIn, ...list }
     });
     return () => subscription.remove();
   }, [threadSeq]);
+  const header = <ChatHeader chat={chat} onBack={onBack} />;
   const footer = useFooter(chat);
   const { type, comments } = chat.dialog.info ?? {};
   const hasThreads = !chat.encrypted && (type === 'GROUP' || (type === 'CHANNEL' && comments));
@@ -75,7 +79,7 @@ function OpenChat({ chat, initialText, onBack, onOpenThread, onSignIn, ...list }
       {/* The chat stays mounted below its thread, so that it keeps its scroll position. */}
       <View style={[common.fill, threadSeq !== undefined && styles.covered]} aria-hidden={threadSeq !== undefined}>
         <Screen>
-          <ChatHeader chat={chat} onBack={onBack} />
+          {renderHeader ? renderHeader(chat, header) : header}
           <StatusBanner onSignIn={onSignIn} />
           <Conversation
             {...list}
@@ -113,6 +117,7 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
   const typistName = useAuthorName({ sender: typist });
   const members =
     chat.dialog.info?.type === 'GROUP' || chat.dialog.info?.type === 'CHANNEL' ? chat.dialog.info.members : 0;
+  const canLeave = useCanLeave(Boolean(members));
 
   function subtitle() {
     if (typist) return peer ? strings.typing : strings.userTyping(typistName);
@@ -123,7 +128,7 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
   const actions = [
     reportAction(menus, { conversation_id: id, user_id: peer }),
     peer && !isBlocked ? blockAction(menus, peer, title) : undefined,
-    members ? leaveAction(menus, id, title) : undefined,
+    members && canLeave ? leaveAction(menus, id, title) : undefined,
   ];
   return (
     <Header
@@ -138,6 +143,27 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
       {menus.sheet}
     </Header>
   );
+}
+
+/** Whether each client's user can leave chats, which is a policy of the tenant. */
+const mayLeave = new WeakMap<KithClient, boolean>();
+
+/** useCanLeave is false if only the app's backend changes members. It is true until the server has answered. */
+function useCanLeave(isNeeded: boolean): boolean {
+  const client = useKith();
+  const isOnline = useStatus() === 'online';
+  const [canLeave, setCanLeave] = useState(mayLeave.get(client) ?? true);
+  useEffect(() => {
+    if (!isNeeded || !isOnline || mayLeave.has(client)) return;
+    client.call('Messages.Limits', {}).then(
+      (limits) => {
+        mayLeave.set(client, !limits.cannot_change_members);
+        setCanLeave(!limits.cannot_change_members);
+      },
+      () => {}, // The server still refuses to let the user leave.
+    );
+  }, [client, isNeeded, isOnline]);
+  return canLeave;
 }
 
 /** useFooter returns what replaces the composer, or undefined if the user can write. */

@@ -6,6 +6,7 @@ import { useSettings } from './context.js';
 import { IconButton, Label, Notice, sheetClosed, styles as common, touchSize } from './controls.js';
 import { useDraft } from './drafts.js';
 import { previewOf, useAuthorName } from './format.js';
+import { useMentions } from './mentions.js';
 import { PermissionDeniedError, type PickedFile, type Picker } from './platform.js';
 import { useMenu } from './use-menu.js';
 
@@ -47,6 +48,10 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
   // The server may be restored while the user types, and the target's seq may then belong to another message.
   const epoch = useMemo(() => (target && client.epoch) || undefined, [client, target]);
   const text = isEditing ? (edit?.of === target ? edit.text : target.message.text) : draft;
+  const mentions = useMentions(chatId, draft, (next) => {
+    setDraft(next);
+    field.current?.focus();
+  });
 
   useEffect(() => {
     if (target) field.current?.focus();
@@ -54,6 +59,7 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
 
   function change(next: string) {
     if (isEditing) return setEdit({ of: target, text: next });
+    mentions.onChange(next);
     setDraft(next);
     if (next) client.sendTyping(chatId);
   }
@@ -84,9 +90,11 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
 
   /** If the outbox cannot store the message, its text returns to the field. */
   async function sendDraft() {
+    const content = { text: mentions.toRichText() };
+    mentions.onChange('');
     setDraft('');
     try {
-      await client.send(chatId, text.trim(), target && { reply: { seq: target.message.seq }, epoch });
+      await client.send(chatId, content, target && { reply: { seq: target.message.seq }, epoch });
     } catch (failure) {
       setDraft(text);
       throw failure;
@@ -128,6 +136,7 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
   return (
     <View style={{ backgroundColor: theme.background }}>
       {error && <ErrorNotice error={error} onClose={() => setError(undefined)} />}
+      {!isEditing && mentions.suggestions}
       {target && <TargetBar target={target} onCancel={() => onClearTarget?.()} />}
       <View
         style={[styles.form, { backgroundColor: theme.surface, borderColor: hasFocus ? theme.accent : theme.border }]}

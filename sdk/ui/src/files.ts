@@ -20,8 +20,8 @@ function cacheOf(client: KithClient) {
 export const fetchLink = async (client: KithClient, file: FilePlace) =>
   client.url + (await client.call('Files.Link', { file })).path;
 
-/** useImageUrl returns the URL of a thumbnail. After a failure, it tries again when the client reconnects. */
-export function useImageUrl(place: FilePlace | undefined, size: 'small' | 'medium') {
+/** useImageUrl returns an image's URL, or with `size` a thumbnail's. After a failure, it tries again when the client reconnects. */
+export function useImageUrl(place: FilePlace | undefined, size?: 'small' | 'medium') {
   const client = useKith();
   const isOnline = useStatus() === 'online';
   const key = place ? JSON.stringify(place) : '';
@@ -49,7 +49,7 @@ export function useImageUrl(place: FilePlace | undefined, size: 'small' | 'mediu
 
   const current = result?.key === key ? result : undefined;
   return {
-    url: current?.url && `${current.url}&size=${size}`,
+    url: current?.url && (size ? `${current.url}&size=${size}` : current.url),
     hasFailed: Boolean(current && !current.url),
     /** Call it if the image does not load. */
     onError() {

@@ -10,7 +10,9 @@ const paths = {
   doubleCheck: 'M2.5 12.5L7 17l9.5-9.5M12 16.5l.5.5L22 7.5',
   down: 'M5 9l7 7 7-7',
   file: 'M7 3.5h7l4.5 4.5v12.5H7A1.5 1.5 0 0 1 5.5 19V5A1.5 1.5 0 0 1 7 3.5zM14 3.5V8h4.5',
+  minus: 'M5 12h14',
   more: 'M5 12h2M11 12h2M17 12h2',
+  plus: 'M5 12h14M12 5v14',
   send: 'M12 19.5V5M5.5 11L12 4.5l6.5 6.5',
 };
 

@@ -5,14 +5,14 @@ import { hasPermission, hasPosts, moderates } from '@kith/sdk/dialog';
 import { isSafeUrl } from '@kith/sdk/rich-text/spans';
 import type { FilePlace } from '@kith/sdk/types';
 import { useMemo, useRef, useState } from 'react';
-import { Image, Modal, Platform, Pressable, Share, StyleSheet, View } from 'react-native';
+import { Platform, Pressable, Share, StyleSheet, View } from 'react-native';
 import { useSettings } from './context.js';
-import { Label, sheetClosed, styles as common, touchSize, type MenuAction } from './controls.js';
-import { fetchLink, useImageUrl } from './files.js';
+import { Label, sheetClosed, touchSize, type MenuAction } from './controls.js';
+import { fetchLink } from './files.js';
 import { previewOf } from './format.js';
-import { Icon } from './icon.js';
 import type { RowHandlers } from './message-row.js';
 import { blockAction, reportAction, unblockAction } from './moderation.js';
+import { PhotoViewer } from './photo-viewer.js';
 import { useMenu } from './use-menu.js';
 
 const quickReactions = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
@@ -158,26 +158,9 @@ function QuickReactions({ onPick }: { onPick(emoji: string): void }) {
   );
 }
 
-function PhotoViewer({ place, onClose }: { place: FilePlace; onClose(): void }) {
-  const { strings } = useSettings();
-  const { url } = useImageUrl(place, 'medium');
-  return (
-    <Modal aria-label={strings.contentTypes.image} onRequestClose={onClose}>
-      <Pressable role="button" aria-label={strings.close} onPress={onClose} style={styles.viewer}>
-        {url && <Image source={{ uri: url }} resizeMode="contain" style={common.fill} />}
-        <View style={styles.close}>
-          <Icon name="close" color="#ffffff" />
-        </View>
-      </Pressable>
-    </Modal>
-  );
-}
-
 const styles = StyleSheet.create({
   url: { paddingHorizontal: 16, paddingBottom: 8 },
   reactions: { flexDirection: 'row', flexWrap: 'wrap', justifyContent: 'space-around', padding: 8 },
   reaction: { minWidth: touchSize, minHeight: touchSize, alignItems: 'center', justifyContent: 'center' },
   emoji: { fontSize: 26 },
-  close: { position: 'absolute', top: 56, end: 16, padding: 10, borderRadius: 99, backgroundColor: '#0a0d0c' },
-  viewer: { flex: 1, backgroundColor: '#0a0d0c' },
 });

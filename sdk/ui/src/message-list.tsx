@@ -41,6 +41,7 @@ const continuesGroup = (before?: Message, after?: Message) =>
   before !== undefined &&
   after !== undefined &&
   before.sender === after.sender &&
+  before.event?.body.system === after.event?.body.system &&
   before.imported?.author === after.imported?.author &&
   after.at - before.at <= maxGroupGap &&
   isSameDay(before.at, after.at);
@@ -202,7 +203,7 @@ function NewMessageAnnouncement({ last }: { last: Message }) {
   const [shownAt] = useState(last.at);
   const author = useAuthorName(last);
   const isNew = last.at > shownAt && last.sender !== userId;
-  return <Announcement text={isNew ? `${author}: ${previewOf(last.content, strings)}` : ''} />;
+  return <Announcement text={isNew ? [author, previewOf(last.content, strings)].filter(Boolean).join(': ') : ''} />;
 }
 
 function useIsAppActive(): boolean {

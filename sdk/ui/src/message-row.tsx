@@ -45,6 +45,7 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
   const { theme, strings, locale } = useSettings();
   const isOwn = message.sender === useKith().userId;
   const author = useAuthorName(message);
+  const isSystem = Boolean(message.event?.body.system);
   const isDeleted = message.placeholder === 'deleted';
   const openMenu = () => void (isDeleted || handlers.openMenu(message));
   const content = (
@@ -57,8 +58,9 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
       onLongPress={openMenu}
     />
   );
-  const tail = endsGroup && (isOwn ? styles.ownTail : styles.otherTail);
+  const tail = endsGroup && !isSystem && (isOwn ? styles.ownTail : styles.otherTail);
   const colors = { backgroundColor: isOwn ? theme.accentFill : theme.fill, borderRadius: theme.radius };
+  const system = isSystem && [styles.system, { borderColor: theme.border }];
   const showsName = !isOwn && author !== '' && (message.imported || (showsAuthors && startsGroup));
   return (
     <View style={startsGroup ? styles.firstRow : styles.row}>
@@ -74,8 +76,11 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
           </Label>
         </View>
       )}
-      <View style={[styles.line, isOwn && styles.ownLine]}>
-        {showsAuthors && !isOwn && (
+      <View
+        role={isSystem ? 'note' : undefined}
+        style={[styles.line, isOwn && styles.ownLine, isSystem && styles.systemLine]}
+      >
+        {showsAuthors && !isOwn && !isSystem && (
           <View style={styles.avatar}>
             {endsGroup && message.sender !== '' && (
               <UserAvatar userId={message.sender} chatId={chatId} size={avatarSize} />
@@ -88,7 +93,7 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
           tabIndex={-1}
           onLongPress={openMenu}
           {...rightClick(openMenu)}
-          style={[styles.bubble, colors, tail]}
+          style={[styles.bubble, colors, tail, system]}
         >
           {showsName && (
             <Label small numberOfLines={1} color={theme.accentText} style={common.bold}>
@@ -210,6 +215,8 @@ const styles = StyleSheet.create({
   unread: { marginHorizontal: -10, marginVertical: 8, paddingVertical: 5 },
   line: { flexDirection: 'row', alignItems: 'flex-end', gap: 6 },
   ownLine: { justifyContent: 'flex-end' },
+  systemLine: { justifyContent: 'center' },
+  system: { borderWidth: 1, backgroundColor: 'transparent' },
   avatar: { width: avatarSize },
   bubble: { maxWidth: '82%', gap: 2, paddingHorizontal: 12, paddingTop: 7, paddingBottom: 5, cursor: 'auto' },
   ownTail: { borderBottomEndRadius: 5 },

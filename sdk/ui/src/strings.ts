@@ -44,6 +44,8 @@ export const defaultStrings = {
   notSent: 'Not sent',
   uploading: (percent: number) => `Uploading… ${percent}%`,
   fileUnavailable: 'Couldn’t load this file.',
+  zoomIn: 'Zoom in',
+  zoomOut: 'Zoom out',
   openLink: 'Open this link?',
   open: 'Open',
 

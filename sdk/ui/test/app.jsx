@@ -4,7 +4,7 @@ import { indexedDbStorage, KithClient, KithError } from '@kith/sdk';
 import { ChatList, ChatProvider, ChatView, PermissionDeniedError } from '@kith/ui';
 import { useState } from 'react';
 import { createRoot } from 'react-dom/client';
-import { View } from 'react-native';
+import { Text, View } from 'react-native';
 
 const query = new URLSearchParams(location.search);
 const theme = query.has('fontSize') ? { fontSize: Number(query.get('fontSize')) } : undefined;
@@ -19,6 +19,20 @@ function renderMessage(message, defaultContent) {
   return defaultContent;
 }
 
+/** With `custom` in its URL, the app lists only bookings, and replaces parts of both screens. */
+const withText = (text, content) => (
+  <>
+    {content}
+    <Text style={{ color: 'black', backgroundColor: 'white' }}>{text}</Text>
+  </>
+);
+const listProps = query.has('custom') && {
+  customType: 'booking',
+  renderRow: (chat, row) => withText(chat.externalId, row),
+  renderPreview: (chat, preview) => `${chat.metadata} · ${preview}`,
+};
+const viewProps = query.has('custom') && { renderHeader: (chat, header) => withText(chat.metadata, header) };
+
 /** The test provides fetchToken. */
 async function getToken() {
   const token = await globalThis.fetchToken();
@@ -29,8 +43,8 @@ async function getToken() {
 function App() {
   const [chatId, setChatId] = useState();
   if (query.has('peer')) return <ChatView userId={query.get('peer')} />;
-  if (!chatId) return <ChatList onSelect={(chat) => setChatId(chat.id)} />;
-  return <ChatView chatId={chatId} renderMessage={renderMessage} onBack={() => setChatId(undefined)} />;
+  if (!chatId) return <ChatList {...listProps} onSelect={(chat) => setChatId(chat.id)} />;
+  return <ChatView {...viewProps} chatId={chatId} renderMessage={renderMessage} onBack={() => setChatId(undefined)} />;
 }
 
 const options = { url: query.get('url'), userId: query.get('user'), getToken, storage: indexedDbStorage() };

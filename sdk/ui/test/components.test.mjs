@@ -13,6 +13,7 @@ let site;
 
 before(async () => {
   site = await serveApp();
+  delete process.env.KITH_PACKAGES; // `kith key` would take it for a setting.
   shared.server = await Server.startWithDefaults('standard', [`origins=${site.origin}`]);
   shared.browser = await launch(which('chromium-headless-shell') || which('chromium'));
 });
@@ -100,6 +101,62 @@ appTest('the app and the web client exchange text, photos, reactions and thread 
   await app.chooses('Delete', 'At the pier');
   await app.presses('Delete');
   await bob.seesNoMore('At the pier');
+});
+
+appTest("an app shows its backend's chats in its own way, with mentions and zoom", async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const key = shared.server.runCommand('key', 'create', 'shop', '--scope=users,moderate,system');
+  const backend = (method, request) => shared.server.call(key, method, request);
+  const details = {
+    external_id: 'booking:1',
+    custom_type: 'booking',
+    metadata: 'Paid',
+    avatar_url: 'https://127.0.0.1:1/a',
+  };
+  const user_ids = [ann.id, bob.id];
+  const { conversation_id } = await backend('Groups.Create', { name: 'Piano', user_ids, details });
+  await backend('Groups.Create', { request_id: 'other', name: 'Other', user_ids });
+  await backend('Messages.Send', { conversation_id, content: { text: { text: 'Booked' } } });
+  await bob.says(conversation_id, 'Welcome');
+  await bob.call('Messages.Revoke', { conversation_id, seq: await bob.says(conversation_id, 'Oops') });
+  const image = await sampleImage('bay', 900, 600);
+  const app = await AppUser.open(site.origin, ann, { custom: '' }, {}, { [details.avatar_url]: image });
+  await app.sees('Paid · Bob: Welcome'); // This device has never had the chat's messages.
+  await app.sees('booking:1');
+  assert.equal(await app.text('Other').count(), 0);
+  await until(1, () => loadedImages(app.page));
+
+  await app.presses(/^Piano/);
+  await app.page.getByRole('note').getByText('Booked').waitFor();
+  await backend('Groups.Change', { conversation_id, details: { metadata: 'Refunded' } });
+  await app.sees('Refunded');
+  await app.field.fill(' Hi @b');
+  await app.page.getByRole('button', { name: 'Bob', exact: true }).waitFor();
+  await app.checkScreen('mention');
+  await app.presses('Bob');
+  await app.field.fill(' 👋 Hi @Bob ');
+  await app.presses('Send');
+  const entities = [{ type: 'mention', offset: 6, length: 4, value: bob.id }];
+  await until({ text: '👋 Hi @Bob', entities }, async () => (await contents(bob, conversation_id)).at(-1).text);
+
+  await app.attaches('Choose a photo', image);
+  await app.page.getByRole('link', { name: 'Photo', exact: true }).locator('img').waitFor({ state: 'attached' });
+  await app.page.getByRole('link', { name: 'Photo', exact: true }).click();
+  const photo = app.page.getByRole('dialog').locator('img').first();
+  const shows = (...want) => until(want, () => photo.boundingBox().then(({ x, width }) => [x, width].map(Math.round)));
+  await shows(0, 390);
+  await app.presses('Zoom in');
+  await shows(-292, 975);
+  await app.presses('Zoom out');
+  const input = await app.page.context().newCDPSession(app.page);
+  async function touch(from, to) {
+    for (const [type, xs] of Object.entries({ touchStart: from, touchMove: to, touchEnd: [] }))
+      await input.send('Input.dispatchTouchEvent', { type, touchPoints: xs.map((x, id) => ({ id, x, y: 390 })) });
+  }
+  await touch([145, 245], [95, 295]);
+  await shows(-195, 780);
+  await touch([50], [350]);
+  await shows(0, 780); // The photo stops at its edge.
 });
 
 appTest('a user accepts a request, reports a message, and blocks the sender', async (fixture) => {

@@ -64,7 +64,8 @@ export async function serveApp() {
 
 /** AppUser adds the app, on a phone-sized screen, to a user from `fixture.apiUser`. */
 export class AppUser {
-  static async open(origin, user, query = {}, settings = {}) {
+  /** `images` has the files that the browser gets for other servers' URLs. */
+  static async open(origin, user, query = {}, settings = {}, images = {}) {
     const app = new AppUser();
     app.fetchToken = () => user.server.token(user.id, 'app');
     user.link = await NetworkProxy.open(user.server.port);
@@ -72,6 +73,8 @@ export class AppUser {
     user.context.on('weberror', (event) => user.errors.push(String(event.error().stack)));
     user.context.on('console', (message) => message.type() === 'error' && user.errors.push(message.text()));
     await user.context.exposeFunction('fetchToken', () => app.fetchToken());
+    for (const [url, { buffer }] of Object.entries(images))
+      await user.context.route(url, (route) => route.fulfill({ body: buffer }));
     user.page = await user.context.newPage();
     await user.page.goto(`${origin}/?${new URLSearchParams({ url: user.link.url, user: user.id, ...query })}`);
     return Object.assign(app, { page: user.page, link: user.link });
