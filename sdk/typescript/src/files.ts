@@ -166,14 +166,10 @@ export class Files {
   }
 
   async upload(file: Blob | Uint8Array, options: UploadOptions): Promise<string> {
-    const { source, ...info } = describe(file, options);
-    const { requestId = randomId(), original, onProgress } = options;
-    let ref: string | undefined;
-    return withRetries(this.#kith.core, [this.#options.closed, options.signal], async (signal) => {
-      ref ??= (await this.#kith.call('Files.Begin', { ...info, original, request_id: requestId })).ref!;
-      await this.transfer(ref, source, { signal, onProgress });
-      return ref;
-    });
+    const upload = { requestId: randomId(), ...describe(file, options) };
+    return withRetries(this.#kith.core, [this.#options.closed, options.signal], async (signal) =>
+      (await loadUploads()).upload(this.#kith, upload, { ...options, signal }),
+    );
   }
 
   async download(place: FilePlace, { size, signal }: DownloadOptions): Promise<Blob> {

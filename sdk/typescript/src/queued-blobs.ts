@@ -7,7 +7,7 @@ import type { UserStorage } from './user-storage.ts';
 
 export type QueuedBlobs = ReturnType<typeof createQueuedBlobs>;
 
-export function createQueuedBlobs({ outbox, onError }: Core, storage: UserStorage) {
+export function createQueuedBlobs({ onError }: Core, storage: UserStorage) {
   /** The files that this tab has queued or converted, in case the storage is full. */
   const inMemory = new Map<string, Blob[]>();
 
@@ -34,12 +34,5 @@ export function createQueuedBlobs({ outbox, onError }: Core, storage: UserStorag
     return local?.size === bytes ? local : (await readStored(id))?.[position]; // Another tab may have converted it.
   }
 
-  /** putCopy stores the converted copy of a part, unless the item has been discarded. */
-  async function putCopy({ id, parts = [] }: OutboxItem, index: number, copy: Blob): Promise<void> {
-    const blobs = [...((await get(id)) ?? [])];
-    blobs[parts.length + index] = copy;
-    if (outbox.get(id)) await put(id, blobs);
-  }
-
-  return { get, put, toUpload, putCopy, release: (id: string): boolean => inMemory.delete(id) };
+  return { get, put, toUpload, release: (id: string): boolean => inMemory.delete(id) };
 }

@@ -6,7 +6,7 @@ import { KithError } from './errors.ts';
 import type { FileSource } from './tus.ts';
 
 /** Bytes per stored value. Only one chunk of a file is decoded at a time. */
-const chunkSize = 1 << 20;
+export const chunkSize = 1 << 20;
 /** A file without an outbox item is kept for this many ms, because another tab may still be storing it. */
 const orphanTtl = 3_600_000;
 
@@ -15,7 +15,7 @@ interface FileInfo {
   at: number;
 }
 
-const chunkKey = (id: string, index: number) => `chunk:${id}:${index}.`; // With the dot, no key is a prefix of another.
+export const chunkKey = (id: string, index: number) => `chunk:${id}:${index}.`; // With the dot, no key is a prefix of another.
 
 /** storeFile copies a file to the storage. */
 export async function storeFile({ storage, now }: Core, id: string, file: FileSource): Promise<void> {
@@ -23,15 +23,6 @@ export async function storeFile({ storage, now }: Core, id: string, file: FileSo
   for (let start = 0; start < file.size; start += chunkSize)
     await storage.write([[chunkKey(id, start / chunkSize), toBase64(await readBytes(file, start))]]);
 }
-
-/** openFile returns a stored file. */
-export const openFile = ({ storage }: Core, id: string, size: number): FileSource => ({
-  size,
-  async slice(start) {
-    const [text = ''] = (await storage.read(chunkKey(id, Math.floor(start / chunkSize)))).values();
-    return fromBase64(text as string).subarray(start % chunkSize);
-  },
-});
 
 /** deleteFile deletes a stored file, even an incomplete one. */
 export function deleteFile({ storage, onError }: Core, id: string, size: number): Promise<void> {
@@ -65,9 +56,4 @@ function toBase64(bytes: Uint8Array): string {
   for (let i = 0; i < bytes.length; i += maxArguments)
     binary += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(i, i + maxArguments));
   return btoa(binary);
-}
-
-function fromBase64(text: string): Uint8Array {
-  const binary = atob(text);
-  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
 }

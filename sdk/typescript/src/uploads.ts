@@ -6,10 +6,11 @@ import type { Core } from './core.ts';
 import { checkEncrypted, encryptionRequired } from './encrypted-chats.ts';
 import { encryptedPrefix, isEncryptedFile } from './encrypted-refs.ts';
 import { KithError } from './errors.ts';
+import type { UploadOptions } from './files.ts';
 import { noResponse } from './http.ts';
 import { laneOf, type OutboxItem, type PendingFile } from './outbox-item.ts';
 import type { QueuedBlobs } from './queued-blobs.ts';
-import { openFile } from './queued-files.ts';
+import { chunkKey, chunkSize } from './queued-files.ts';
 import * as tus from './tus.ts';
 import { beginPart, createUploader, finishPart, restartOnReconnect, withPart, type UploadSteps } from './uploader.ts';
 
@@ -43,6 +44,26 @@ interface Uploads {
 
 /** The reasons for which the server may accept a converted copy of an image. */
 const convertibleReasons = ['invalid_image', 'too_many_pixels'];
+
+/** Upload is the state that the attempts of one `KithClient.upload` share. */
+interface Upload {
+  source: tus.FileSource;
+  name: string;
+  mime: string;
+  bytes: number;
+  /** Applies unless the options have one. */
+  requestId: string;
+  ref?: string;
+}
+
+/** upload begins or resumes an upload, and returns its ref. */
+export async function upload(kith: KithClient, state: Upload, options: UploadOptions): Promise<string> {
+  const { source, name, mime, bytes } = state;
+  const { requestId = state.requestId, original, signal, onProgress } = options;
+  state.ref ??= (await kith.call('Files.Begin', { name, mime, bytes, original, request_id: requestId })).ref!;
+  await transfer(kith, state.ref, source, { signal, onProgress });
+  return state.ref;
+}
 
 /** transfer resumes the upload of a ref from the server's offset, and again whenever the socket is replaced. */
 export async function transfer(kith: KithClient, ref: string, file: tus.FileSource, options: tus.TransferOptions) {
@@ -131,6 +152,20 @@ async function open({ kith, blobs }: Uploads, item: OutboxItem, index: number) {
   throw new KithError('storage', 'cannot read the file');
 }
 
+/** openFile returns a file that storeFile has stored. */
+const openFile = ({ storage }: Core, id: string, size: number): tus.FileSource => ({
+  size,
+  async slice(start) {
+    const [text = ''] = (await storage.read(chunkKey(id, Math.floor(start / chunkSize)))).values();
+    return fromBase64(text as string).subarray(start % chunkSize);
+  },
+});
+
+function fromBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
+}
+
 function encryptionOf({ hooks }: Core) {
   if (!hooks.fileEncryption) throw encryptionRequired();
   return hooks.fileEncryption;
@@ -146,7 +181,7 @@ async function encryptWithPlugin(core: Core, file: Blob, { mode }: PendingFile):
 async function encrypt({ kith, blobs, rules }: Uploads, item: OutboxItem, index: number, file: Blob) {
   const part = item.parts![index]!;
   const { encrypted, secret, fields } = await (rules.encrypt?.(file, part) ?? encryptWithPlugin(kith.core, file, part));
-  await blobs.putCopy(item, index, encrypted);
+  await putCopy(kith.core, blobs, item, index, encrypted);
   const request = JSON.parse(JSON.stringify(item.request), (_, value) =>
     value?.media?.ref === part.as ? { ...value, ...fields, media: { ...fields.media, ref: part.as } } : value,
   );
@@ -160,7 +195,7 @@ async function convert({ kith, blobs, rules }: Uploads, item: OutboxItem, index:
   const picked = mode === 'image' && (await blobs.get(item.id))?.[index];
   const copy = picked && (await rules.convertImage?.(picked, conversions));
   if (!copy) return false;
-  await blobs.putCopy(item, index, copy);
+  await putCopy(kith.core, blobs, item, index, copy);
   const change = {
     name: name.replace(/(\.\w+)?$/, copy.type === 'image/png' ? '.png' : '.jpg'),
     mime: copy.type,
@@ -171,4 +206,12 @@ async function convert({ kith, blobs, rules }: Uploads, item: OutboxItem, index:
   };
   void kith.core.outbox.replace(withPart(item, index, change));
   return true;
+}
+
+/** putCopy stores the converted copy of a part, unless the item has been discarded. */
+async function putCopy(core: Core, blobs: QueuedBlobs, item: OutboxItem, index: number, copy: Blob): Promise<void> {
+  const { id, parts = [] } = item;
+  const files = [...((await blobs.get(id)) ?? [])];
+  files[parts.length + index] = copy;
+  if (core.outbox.get(id)) await blobs.put(id, files);
 }
