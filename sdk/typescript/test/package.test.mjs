@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { build } from 'vite';
+import { startMarketplace } from '../../ui/test/marketplace.mjs';
 import { launch, until } from '../../../web/test/fixture.mjs';
 import { NetworkProxy } from '../../../web/test/proxy.mjs';
 import { Server } from '../../../web/test/server.mjs';
@@ -174,6 +175,42 @@ test('the example app signs up, resumes an upload after a crash, and signs out',
   assert.ok(bytes.equals(await readFile(join(cwd, `download-${seq}`))));
   assert.doesNotMatch(await readFile(join(cwd, 'dana/kith.log'), 'utf8'), /token|notes|chunk/);
 });
+
+test(
+  "the marketplace's backend owns the chats, masks numbers, reports unread ones and adds support",
+  limits,
+  async (t) => {
+    assert.ok((await readFile(source('../ui/example/backend.mjs'), 'utf8')).trimEnd().split('\n').length <= 60);
+    const settings = ['tenants.market.policy.unread_webhook_delay=1s'];
+    const { kithUrl, backendUrl, backendOutput } = await startMarketplace(t, cwd, { settings });
+    const request = (path) => fetch(backendUrl + path);
+    const signIn = async (user) =>
+      open(t, user, { url: kithUrl, token: await (await request(`/token?user=${user}&device=phone`)).text() });
+    const book = async () => Number(await (await request('/book?user=Maya&listing=bike&booking=1042')).text());
+    const inbox = ({ chats }) => chats.value.map((c) => [c.externalId, c.customType, c.metadata, c.lastMessage?.text]);
+    const entry = (type, text) => [['1042', type, '{"price":"$12 a day"}', text]];
+
+    const [maya, leo] = [await signIn('Maya'), await signIn('Leo')];
+    const [chat, again] = await Promise.all([book(), book()]);
+    assert.equal(again, chat);
+    await until(entry('booking', 'Maya booked this for $12 a day.'), () => inbox(maya));
+    await until(true, () => /Email to Leo: 1 unread in booking 1042/.test(backendOutput()) || backendOutput());
+    await maya.send(chat, 'Call +44 7700 900123');
+    await until(entry('booking', 'Call [hidden]'), () => inbox(leo));
+    assert.deepEqual([...sdk.unreadCountByType(leo.chats.value)], [['booking', 2]]);
+    await assert.rejects(maya.openDirect('Leo'), { reason: 'server_key_only' });
+    await assert.rejects(maya.call('Profiles.Change', { first_name: 'Support' }), { reason: 'server_key_only' });
+
+    assert.equal((await request(`/support?user=Support&chat=${chat}`)).status, 400, 'only a member can ask for help');
+    assert.equal((await request(`/support?user=Maya&chat=${chat}`)).status, 200);
+    await until(entry('support', 'Support has joined.'), () => inbox(leo));
+    const conversation_id = chat;
+    const { seq } = await maya.call('Messages.Send', { conversation_id, content: { text: { text: 'Oops' } } });
+    await maya.call('Messages.Revoke', { conversation_id, seq });
+    const agent = await signIn('Support');
+    await until(entry('support', 'Support has joined.'), () => inbox(agent));
+  },
+);
 
 test('uploads survive a cut, can be canceled, and leave no copy behind', limits, async (t) => {
   const storage = sdk.memoryStorage();

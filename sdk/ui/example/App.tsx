@@ -1,33 +1,29 @@
-import { KithError } from '@kith/sdk';
+import { KithError, randomId, type Chat } from '@kith/sdk';
 import { useUnreadCount } from '@kith/sdk/react';
 import { ChatList, ChatView, useSettings } from '@kith/ui';
 import { ExpoChatProvider, useChatNotifications, useReopenChat } from '@kith/ui/expo';
-import { useEffect, useState } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { Alert, BackHandler, Linking, Platform, Pressable, ScrollView, StyleSheet, Text, View } from 'react-native';
+import listings from './listings.json';
 
 const kithUrl = process.env.EXPO_PUBLIC_KITH_URL ?? 'http://127.0.0.1:8000';
 const backendUrl = process.env.EXPO_PUBLIC_BACKEND_URL ?? 'http://127.0.0.1:3000';
 
-const users = ['Maya', 'Leo'];
-const listings = [
-  { emoji: '🚲', title: 'City bike', price: '$120', seller: 'Leo' },
-  { emoji: '🎸', title: 'Electric guitar', price: '$210', seller: 'Leo' },
-  { emoji: '🪴', title: 'Rubber plant', price: '$15', seller: 'Maya' },
-];
+const users = ['Maya', 'Leo', 'Support'];
+const tabs = { booking: 'Bookings', support: 'Support' };
 
-/** A Chat is an existing chat, or a new one with a seller. */
-type Chat = { chatId: number } | { userId: string; initialText: string };
-
-async function fetchToken(user: string, device: string) {
-  const response = await fetch(`${backendUrl}/token?${new URLSearchParams({ user, device })}`);
+async function callBackend(path: string, query: Record<string, string>): Promise<string> {
+  const response = await fetch(`${backendUrl}${path}?${new URLSearchParams(query)}`, { method: 'POST' });
   if (response.status === 401) throw new KithError('unauthorized', 'sign in again');
-  if (!response.ok) throw new Error(`the backend returned ${response.status}`); // The SDK retries.
+  if (!response.ok) throw new Error(`the backend returned ${response.status}`); // For a token, the SDK retries.
   return response.text();
 }
 
+const showError = (error: Error): void => Alert.alert('Something went wrong', error.message);
+
 export default function App() {
   const [user, setUser] = useState<string>();
-  const [chat, setChat] = useState<Chat>();
+  const [chatId, setChatId] = useState<number>();
   if (!user)
     return (
       <View style={styles.signIn}>
@@ -40,54 +36,78 @@ export default function App() {
     <ExpoChatProvider
       url={kithUrl}
       userId={user}
-      getToken={(deviceId) => fetchToken(user, deviceId)}
-      onOpenChat={(chatId) => setChat({ chatId })}
+      getToken={(device) => callBackend('/token', { user, device })}
+      onOpenChat={setChatId}
     >
-      <Market user={user} chat={chat} setChat={setChat} />
+      <Market user={user} chatId={chatId} setChatId={setChatId} />
     </ExpoChatProvider>
   );
 }
 
-function Market({ user, chat, setChat }: { user: string; chat?: Chat; setChat(chat?: Chat): void }) {
-  const [showInbox, setShowInbox] = useState(false);
-  const { theme } = useSettings();
-  const unread = useUnreadCount();
+function Market({ user, chatId, setChatId }: { user: string; chatId?: number; setChatId(id?: number): void }) {
+  const [tab, setTab] = useState<string>();
   const reopen = useReopenChat();
   useEffect(() => {
-    if (!chat || Platform.OS !== 'android') return;
+    if (!chatId || Platform.OS !== 'android') return;
     const subscription = BackHandler.addEventListener('hardwareBackPress', () => {
-      setChat(undefined);
+      setChatId(undefined);
       return true;
     });
     return () => subscription.remove();
-  }, [chat, setChat]);
+  }, [chatId, setChatId]);
 
-  if (chat) return <ChatView {...chat} onBack={() => setChat(undefined)} onSignIn={reopen} />;
-  const inboxLabel = unread ? `Inbox (${unread})` : 'Inbox';
+  const renderHeader = (chat: Chat, header: ReactNode): ReactNode => (
+    <>
+      {header}
+      <BookingBar user={user} chat={chat} />
+    </>
+  );
+  if (chatId)
+    return (
+      <ChatView chatId={chatId} renderHeader={renderHeader} onBack={() => setChatId(undefined)} onSignIn={reopen} />
+    );
   return (
     <>
-      <View style={styles.row}>
-        <Text role="heading" style={[styles.heading, { color: theme.text }]}>
-          {showInbox ? 'Inbox' : 'Marketplace'}
-        </Text>
-        <Button label={showInbox ? 'Listings' : inboxLabel} onPress={() => setShowInbox(!showInbox)} />
+      <View style={styles.tabs}>
+        <Button label="Listings" isActive={!tab} onPress={() => setTab(undefined)} />
+        {Object.entries(tabs).map(([type, label]) => (
+          <Tab key={type} customType={type} label={label} isActive={tab === type} onPress={() => setTab(type)} />
+        ))}
       </View>
-      {showInbox ? (
-        <ChatList onSelect={({ id }) => setChat({ chatId: id })} />
+      {tab ? (
+        <ChatList customType={tab} onSelect={({ id }) => setChatId(id)} />
       ) : (
-        <Listings user={user} onAsk={setChat} />
+        <Listings user={user} onBooked={setChatId} />
       )}
       <NotificationsButton />
     </>
   );
 }
 
-function Listings({ user, onAsk }: { user: string; onAsk(chat: Chat): void }) {
+function Tab({ customType, label, ...button }: ButtonProps & { customType: string }): ReactNode {
+  const unread = useUnreadCount({ customType });
+  return <Button label={unread ? `${label} (${unread})` : label} {...button} />;
+}
+
+function BookingBar({ user, chat }: { user: string; chat: Chat }): ReactNode {
+  const { theme } = useSettings();
+  const askSupport = () => callBackend('/support', { user, chat: String(chat.id) }).catch(showError);
+  return (
+    <View style={styles.row}>
+      <Text style={[styles.details, { color: theme.secondaryText }]}>{JSON.parse(chat.metadata ?? '{}').price}</Text>
+      {chat.customType === 'booking' && <Button label="Get help" onPress={askSupport} />}
+    </View>
+  );
+}
+
+function Listings({ user, onBooked }: { user: string; onBooked(chatId: number): void }) {
+  const book = (listing: string) =>
+    callBackend('/book', { user, listing, booking: randomId() }).then(Number).then(onBooked, showError);
   const { theme } = useSettings();
   return (
     <ScrollView>
-      {listings.map(({ emoji, title, price, seller }) => (
-        <View key={title} style={styles.row}>
+      {listings.map(({ id, emoji, title, price, seller }) => (
+        <View key={id} style={styles.row}>
           <Text aria-hidden style={[styles.emoji, { backgroundColor: theme.fill }]}>
             {emoji}
           </Text>
@@ -95,12 +115,7 @@ function Listings({ user, onAsk }: { user: string; onAsk(chat: Chat): void }) {
             <Text style={[styles.title, { color: theme.text }]}>{title}</Text>
             <Text style={{ color: theme.secondaryText }}>{`${price} · ${seller}`}</Text>
           </View>
-          {seller !== user && (
-            <Button
-              label={`Ask ${seller}`}
-              onPress={() => onAsk({ userId: seller, initialText: `Is the ${title.toLowerCase()} still available?` })}
-            />
-          )}
+          {seller !== user && <Button label="Book" onPress={() => book(id)} />}
         </View>
       ))}
     </ScrollView>
@@ -118,11 +133,14 @@ function NotificationsButton() {
   );
 }
 
-function Button({ label, onPress }: { label: string; onPress(): void }) {
+type ButtonProps = { label: string; isActive?: boolean; onPress(): void };
+
+function Button({ label, isActive, onPress }: ButtonProps) {
   const { theme } = useSettings();
+  const backgroundColor = isActive ? theme.accent : theme.accentFill;
   return (
-    <Pressable role="button" onPress={onPress} style={[styles.button, { backgroundColor: theme.accentFill }]}>
-      <Text style={[styles.title, { color: theme.accentText }]}>{label}</Text>
+    <Pressable role="button" onPress={onPress} style={[styles.button, { backgroundColor }]}>
+      <Text style={[styles.title, { color: isActive ? theme.onAccent : theme.accentText }]}>{label}</Text>
     </Pressable>
   );
 }
@@ -130,7 +148,7 @@ function Button({ label, onPress }: { label: string; onPress(): void }) {
 const styles = StyleSheet.create({
   signIn: { flex: 1, alignItems: 'center', justifyContent: 'center', gap: 16 },
   row: { flexDirection: 'row', alignItems: 'center', gap: 12, paddingHorizontal: 16, paddingVertical: 10 },
-  heading: { flex: 1, fontSize: 24, fontWeight: '700' },
+  tabs: { flexDirection: 'row', flexWrap: 'wrap', gap: 6, padding: 10 },
   emoji: { padding: 14, borderRadius: 16, fontSize: 40, overflow: 'hidden' },
   details: { flex: 1, gap: 2 },
   title: { fontSize: 16, fontWeight: '600' },

@@ -125,10 +125,12 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
     return isOnline ? strings.online : '';
   }
 
-  const actions = [
+  // Even if only the backend changes members, the user can leave to avoid someone whom they have blocked.
+  const hasBlocked = (): boolean => menus.client.state.people.knownPeople().some((person) => person.blocked);
+  const actions = () => [
     reportAction(menus, { conversation_id: id, user_id: peer }),
     peer && !isBlocked ? blockAction(menus, peer, title) : undefined,
-    members && canLeave ? leaveAction(menus, id, title) : undefined,
+    members && (canLeave || hasBlocked()) ? leaveAction(menus, id, title) : undefined,
   ];
   return (
     <Header
@@ -138,7 +140,7 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
       onBack={onBack}
     >
       {peer || members ? (
-        <IconButton icon="more" label={strings.more} onPress={() => menus.setMenu({ title, actions })} />
+        <IconButton icon="more" label={strings.more} onPress={() => menus.setMenu({ title, actions: actions() })} />
       ) : null}
       {menus.sheet}
     </Header>

@@ -3,20 +3,20 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { startMarketplace } from '../../../sdk/ui/test/marketplace.mjs';
 import { Fixture, launch, shared, until, which } from '../../../web/test/fixture.mjs';
 import { sampleImage } from '../../../web/test/samples.mjs';
-import { binary, Server } from '../../../web/test/server.mjs';
+import { Server } from '../../../web/test/server.mjs';
 
 const { APP_DIR, SCREENSHOT_DIR } = process.env;
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -141,39 +141,12 @@ test('under Jest, the kit talks to the web client', async (t) => {
   await Promise.all([runJest('web-client.test.tsx', variables), answerInWebClient(bob)]);
 });
 
-/** start runs a program until the test ends, and returns the first match of `pattern` in its output. */
-async function start({ dir, defer }, [program, ...args], env, pattern) {
-  const child = spawn(program, args, { cwd: dir, env, stdio: ['ignore', 'pipe', 'inherit'] });
-  const exited = once(child, 'exit');
-  defer(() => child.kill() && exited);
-  for await (const line of createInterface(child.stdout)) {
-    const match = pattern.exec(line);
-    if (match) return match[1];
-  }
-  throw new Error(`${program} ended before it was ready`);
-}
-
-/** startExampleServers starts Kith and the backend as the example configures them, but on free ports. */
-async function startExampleServers(context, origin = 'http://localhost:8081') {
-  writeFileSync(join(context.dir, 'token.secret'), randomBytes(32).toString('hex'), { mode: 0o600 });
-  const serve = [
-    ...[binary, 'serve', '--json', `--config=${inRepository('sdk/ui/example/kith.toml')}`, '--log-level=warn'],
-    ...['--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', `--data-dir=${join(context.dir, 'data')}`],
-    ...[`--set=origins=${origin}`, '--set=storage.min_free_bytes=0'],
-    `--set=tenants.market.keys.hs256=${join(context.dir, 'token.secret')}`,
-  ];
-  const kithUrl = await start(context, serve, {}, /"http": ?"(http:\/\/[\d.:]+)/);
-  const backend = [process.execPath, inRepository('sdk/ui/example/backend.mjs')];
-  const backendUrl = await start(context, backend, { PORT: '0', APP_ORIGIN: origin }, /(http:\/\/[\d.:]+)/);
-  return { kithUrl, backendUrl };
-}
-
 test('the example passes its Jest tests', async (t) => {
-  const { kithUrl, backendUrl } = await startExampleServers(setUp(t));
+  const { kithUrl, backendUrl } = await startMarketplace(t, APP_DIR);
   await runJest('example.test.tsx', { EXPO_PUBLIC_KITH_URL: kithUrl, EXPO_PUBLIC_BACKEND_URL: backendUrl });
 });
 
-test('in the example, a buyer asks about a listing and the seller answers', async (t) => {
+test('in the example, a buyer books, the seller answers, and support takes over', async (t) => {
   const context = setUp(t);
   // The bundle has the default addresses, but the test uses free ports.
   const site = createServer((request, response) => {
@@ -184,7 +157,7 @@ test('in the example, a buyer asks about a listing and the seller answers', asyn
     response.end(script.replace(/http:\/\/127\.0\.0\.1:(8000|3000)/g, (_, port) => addresses[port]));
   });
   const origin = `http://localhost:${await listen(site, context.defer)}`;
-  const { kithUrl, backendUrl } = await startExampleServers(context, origin);
+  const { kithUrl, backendUrl } = await startMarketplace(t, APP_DIR, { origin });
   const addresses = { 8000: kithUrl, 3000: backendUrl };
 
   const browser = await launch(which('chromium'));
@@ -197,25 +170,23 @@ test('in the example, a buyer asks about a listing and the seller answers', asyn
     page.on('pageerror', (error) => errors.push(error));
     await page.goto(origin);
     await press(page, `Sign in as ${name}`);
-    await page.getByRole('heading', { name: 'Marketplace' }).waitFor();
+    await page.getByText('City bike').waitFor();
     return page;
   }
-  async function say(from, to, message) {
+  async function say(from, to, message, received = message) {
     await from.getByRole('textbox', { name: 'Message' }).fill(message);
     await press(from, 'Send');
-    await to.getByText(message, { exact: true }).waitFor();
+    await to.getByText(received, { exact: true }).waitFor();
   }
 
   const seller = await signIn('Leo', 'dark');
   const buyer = await signIn('Maya', 'light');
   await capture(buyer, 'listings');
-  await buyer.getByRole('button', { name: 'Ask Leo' }).first().click();
-  await press(buyer, 'Send');
-  await press(seller, 'Inbox (1)');
-  await press(seller, /Maya/);
-  await seller.getByText('Is the city bike still available?').waitFor();
-  await say(seller, buyer, 'Yes! It has new tires, and the lock is included.');
-  await say(buyer, seller, 'Great. Can I see it tomorrow at 6?');
+  await buyer.getByRole('button', { name: 'Book', exact: true }).first().click();
+  await press(seller, 'Bookings (1)');
+  await press(seller, /City bike/);
+  await seller.getByRole('note').getByText('Maya booked this for $12 a day.').waitFor();
+  await say(buyer, seller, 'Can I get it at 6? Call +44 7700 900123', 'Can I get it at 6? Call [hidden]');
   await say(seller, buyer, 'Sure, see you then.');
   await buyer
     .getByRole('button', { name: /Message actions/ })
@@ -225,5 +196,19 @@ test('in the example, a buyer asks about a listing and the seller answers', asyn
   await seller.getByText('👍 1').waitFor();
   await capture(buyer, 'buyer');
   await capture(seller, 'seller');
+
+  await press(buyer, 'More');
+  await buyer.getByRole('button', { name: 'Report' }).waitFor();
+  assert.equal(await buyer.getByRole('button', { name: 'Leave' }).count(), 0);
+  await press(buyer, 'Cancel');
+  await press(buyer, 'Get help');
+  const agent = await signIn('Support', 'light');
+  await press(agent, /^Support/);
+  await press(agent, /City bike/);
+  await agent.getByText('Sure, see you then.').waitFor();
+  await say(agent, buyer, 'How can I help?');
+  await press(buyer, 'Back');
+  await press(buyer, /^Bookings/);
+  await buyer.getByText('No chats yet').waitFor();
   assert.deepEqual(errors, []);
 });

@@ -42,11 +42,13 @@ async function lastIn(chatId: number, want: object) {
 }
 
 test('a buyer and a seller exchange text, photos and reactions', async () => {
-  await press('Ask Leo');
+  await press('Book');
+  await fireEvent.changeText(await screen.findByLabelText(strings.message), 'Call +44 7700 900123');
   await press(strings.send);
-  await waitFor(() => expect(seller.chats.value).toContainEqual(expect.objectContaining({ peer: 'Maya', unread: 1 })));
-  const { id } = seller.chats.value.find(({ peer }) => peer === 'Maya');
-  await lastIn(id, { text: 'Is the city bike still available?' });
+  const booking = { title: 'City bike', customType: 'booking', unread: 2 };
+  await waitFor(() => expect(seller.chats.value).toContainEqual(expect.objectContaining(booking)));
+  const { id } = seller.chats.value.find(({ title }) => title === booking.title);
+  await lastIn(id, { text: 'Call [hidden]' });
 
   await seller.send(id, 'Yes');
   await fireEvent(await screen.findByText('Yes'), 'longPress');
@@ -64,13 +66,10 @@ test('a buyer and a seller exchange text, photos and reactions', async () => {
 });
 
 test('they exchange thread replies in a group', async () => {
-  const group = { request_id: '1', name: 'Cyclists', join_rule: 'OPEN' };
-  const { conversation_id } = await seller.call('Groups.Create', group);
-  const laptop = await openClient('Maya'); // The example has no screen for joining a group.
-  await laptop.call('Groups.Join', { conversation_id }).finally(() => laptop.close());
+  const conversation_id = Number(await (await fetch(`${backendUrl}/book?user=Maya&listing=guitar&booking=1`)).text());
   const { seq } = await seller.call('Messages.Send', { conversation_id, content: { text: { text: 'Test ride?' } } });
-  await press(/^Inbox/);
-  await press(/Cyclists/);
+  await press(/^Bookings/);
+  await press(/Electric guitar/);
   await screen.findByLabelText(strings.message);
   await fireEvent(await screen.findByText('Test ride?'), 'longPress');
   await press(strings.replyInThread);
