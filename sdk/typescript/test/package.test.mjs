@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { build } from 'vite';
+import { startMarketplace } from '../../ui/test/marketplace.mjs';
 import { launch, until } from '../../../web/test/fixture.mjs';
 import { NetworkProxy } from '../../../web/test/proxy.mjs';
 import { Server } from '../../../web/test/server.mjs';
@@ -37,8 +38,22 @@ const usagePrelude = `
   () => kith.call('Messages.Send', { conversation_id: 'one' });
 `;
 
+/** The server client's types must fit Node's, and catch mistakes. */
+const serverUsage = `
+  import { createServer } from 'node:http';
+  import type { KithServerClient } from '@kith/sdk/server';
+  export * from '@kith/sdk/server';
+  (kith: KithServerClient) => {
+    createServer(kith.webhookHandler({ onEvent: (e) => e.type === 'message.sent' && e.data.event.body.content }));
+    // @ts-expect-error
+    kith.webhookHandler({ onEvent: (e) => e.type === 'message.snet' });
+    // @ts-expect-error
+    kith.pages('Users.Get', { user_id: 'ann' });
+  };
+`;
+
 const limits = { timeout: 300_000 };
-let server, network, sdk;
+let server, network, sdk, serverSdk;
 
 before(async () => {
   server = await Server.start('tenants.demo.accounts=kith');
@@ -53,10 +68,12 @@ before(async () => {
   await save('client.mts', readmeCode('client.mts').replace('http://127.0.0.1:8000', network.url));
   await save('usage.mts', usagePrelude + readmeCode('usage.mts'));
   await save('chat.mts', await readFile(source('example/chat.mts')));
+  await save('server.mts', serverUsage);
   const flags = ['--strict', '--module', 'nodenext', '--types', 'node', '--typeRoots', source('node_modules/@types')];
-  await run(source('node_modules/.bin/tsc'), ...flags, 'client.mts', 'usage.mts', 'chat.mts');
+  await run(source('node_modules/.bin/tsc'), ...flags, 'client.mts', 'usage.mts', 'chat.mts', 'server.mts');
   await save('sdk.mjs', "export * from '@kith/sdk';");
   sdk = await import(join(cwd, 'sdk.mjs'));
+  serverSdk = await import(join(cwd, 'server.mjs'));
 }, limits);
 
 after(async () => {
@@ -159,6 +176,42 @@ test('the example app signs up, resumes an upload after a crash, and signs out',
   assert.doesNotMatch(await readFile(join(cwd, 'dana/kith.log'), 'utf8'), /token|notes|chunk/);
 });
 
+test(
+  "the marketplace's backend owns the chats, masks numbers, reports unread ones and adds support",
+  limits,
+  async (t) => {
+    assert.ok((await readFile(source('../ui/example/backend.mjs'), 'utf8')).trimEnd().split('\n').length <= 60);
+    const settings = ['tenants.market.policy.unread_webhook_delay=1s'];
+    const { kithUrl, backendUrl, backendOutput } = await startMarketplace(t, cwd, { settings });
+    const request = (path) => fetch(backendUrl + path);
+    const signIn = async (user) =>
+      open(t, user, { url: kithUrl, token: await (await request(`/token?user=${user}&device=phone`)).text() });
+    const book = async () => Number(await (await request('/book?user=Maya&listing=bike&booking=1042')).text());
+    const inbox = ({ chats }) => chats.value.map((c) => [c.externalId, c.customType, c.metadata, c.lastMessage?.text]);
+    const entry = (type, text) => [['1042', type, '{"price":"$12 a day"}', text]];
+
+    const [maya, leo] = [await signIn('Maya'), await signIn('Leo')];
+    const [chat, again] = await Promise.all([book(), book()]);
+    assert.equal(again, chat);
+    await until(entry('booking', 'Maya booked this for $12 a day.'), () => inbox(maya));
+    await until(true, () => /Email to Leo: 1 unread in booking 1042/.test(backendOutput()) || backendOutput());
+    await maya.send(chat, 'Call +44 7700 900123');
+    await until(entry('booking', 'Call [hidden]'), () => inbox(leo));
+    assert.deepEqual([...sdk.unreadCountByType(leo.chats.value)], [['booking', 2]]);
+    await assert.rejects(maya.openDirect('Leo'), { reason: 'server_key_only' });
+    await assert.rejects(maya.call('Profiles.Change', { first_name: 'Support' }), { reason: 'server_key_only' });
+
+    assert.equal((await request(`/support?user=Support&chat=${chat}`)).status, 400, 'only a member can ask for help');
+    assert.equal((await request(`/support?user=Maya&chat=${chat}`)).status, 200);
+    await until(entry('support', 'Support has joined.'), () => inbox(leo));
+    const conversation_id = chat;
+    const { seq } = await maya.call('Messages.Send', { conversation_id, content: { text: { text: 'Oops' } } });
+    await maya.call('Messages.Revoke', { conversation_id, seq });
+    const agent = await signIn('Support');
+    await until(entry('support', 'Support has joined.'), () => inbox(agent));
+  },
+);
+
 test('uploads survive a cut, can be canceled, and leave no copy behind', limits, async (t) => {
   const storage = sdk.memoryStorage();
   const kith = await open(t, 'fay', { storage, backoff: { min: 10, max: 200 } });
@@ -240,6 +293,7 @@ test('API.md names every export and client member', limits, async (t) => {
   const kith = await open(t, 'ivy');
   const reference = await readFile(source('API.md'), 'utf8');
   const objects = [sdk, kith, kith.outbox, kith.timeline(1), sdk.KithClient.prototype, sdk.KithAuth.prototype];
+  objects.push(serverSdk, serverSdk.KithServerClient.prototype);
   const names = objects.flatMap(Object.getOwnPropertyNames).filter((name) => name !== 'constructor');
   const missing = names.filter((name) => !new RegExp(`(\`|# )${name}\\b`).test(reference));
   assert.deepEqual(missing, []);
