@@ -84,7 +84,7 @@ func Call[Req, Res any](ctx context.Context, c *Client, method api.Method[Req, R
 			return nil, ctx.Err()
 		}
 		failure := kith.ErrorOf(err)
-		if !failure.Retryable || retries >= cmp.Or(c.MaxRetries, defaultMaxRetries) || retryAfter > maxRetryAfter {
+		if !mayRetry(method.Name, failure) || retries >= cmp.Or(c.MaxRetries, defaultMaxRetries) || retryAfter > maxRetryAfter {
 			return nil, failure
 		}
 		select {
@@ -94,6 +94,15 @@ func Call[Req, Res any](ctx context.Context, c *Client, method api.Method[Req, R
 		}
 		backoff = min(2*backoff, maxBackoff)
 	}
+}
+
+// mayRetry reports whether a failed call can be repeated. Some methods would deliver their message again, so they are
+// not retried after an unknown outcome.
+func mayRetry(method string, failure *kith.Error) bool {
+	if method == api.RoomsSend.Name || method == api.CallsSignal.Name {
+		return failure.Code == kith.CodeExhausted || failure.Code == kith.CodeOverloaded
+	}
+	return failure.Retryable
 }
 
 // Pages yields each page of a list, such as [api.UsersList], and ends after an error. A page can be empty. The method's

@@ -64,6 +64,22 @@ func TestCall_RetriesWithOneKeyAfterTheServersDelay(t *testing.T) {
 	})
 }
 
+func TestCall_RetriesARoomMessageOnlyIfItWasNotSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		attempts := 0
+		c := clientOf(func(*http.Request) (*http.Response, error) {
+			attempts++
+			if attempts == 1 {
+				return problem(kith.CodeExhausted, "1"), nil
+			}
+			return nil, io.ErrUnexpectedEOF
+		})
+		if _, err := Call(t.Context(), c, api.RoomsSend, &api.SendToRoomRequest{}); err == nil || attempts != 2 {
+			t.Errorf("error = %v after %d attempts, want one after 2", err, attempts)
+		}
+	})
+}
+
 func TestCall_GivesUp(t *testing.T) {
 	for _, test := range []struct {
 		code       kith.Code

@@ -51,6 +51,13 @@ test('a call is retried with one idempotency key, after the delay that the serve
   expect(rest).toEqual([first, first, expect.not.stringMatching(first!), null]);
 });
 
+test('a room message is retried only if it was certainly not sent', async () => {
+  const { kith, sent } = connect((_, i) => problem(i === 0 ? 'exhausted' : 'unknown'));
+  const sending = kith.call('Rooms.Send', { conversation_id: 7, content: { text: { text: 'hi' } } });
+  expect(await settled(sending)).toMatchObject({ code: 'unknown' });
+  expect(sent).toHaveLength(2);
+});
+
 test.each([
   ['a permanent error', 'denied', 0, 1],
   ['a long delay', 'exhausted', 3600, 1],

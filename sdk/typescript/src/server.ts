@@ -71,6 +71,9 @@ const defaultBackoff: Backoff = { min: 250, max: 8000 };
 /** A call fails instead of waiting longer than this for a retry, in ms. */
 const maxRetryAfter = 60_000;
 
+/** These methods deliver their message again if they are repeated, so they are not retried after an unknown outcome. */
+const unrepeatable: ReadonlySet<Method> = new Set(['Rooms.Send', 'Calls.Signal']);
+
 /** How many users upsertUsers creates at once. More would only reach the key's rate limit sooner. */
 const maxConcurrentUpserts = 8;
 
@@ -131,7 +134,9 @@ export class KithServerClient {
       try {
         return await post(url, method, request as Request<M>, { ...options, token, fetch: sendWithHeaders });
       } catch (error) {
-        const canRetry = (error as KithError).retryable && attempt < maxRetries && retryAfter <= maxRetryAfter;
+        const { code, retryable } = error as KithError;
+        const isSafe = !unrepeatable.has(method) || code === 'exhausted' || code === 'overloaded';
+        const canRetry = retryable && isSafe && attempt < maxRetries && retryAfter <= maxRetryAfter;
         if (!canRetry || options.signal?.aborted) throw error;
         await sleep(Math.max(retryAfter, retryDelay(attempt, backoff)), options.signal);
       }
