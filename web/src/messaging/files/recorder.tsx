@@ -50,7 +50,6 @@ function finish(conversation: number) {
 }
 
 async function discard(conversation: number, { duration, levels }: UnsentRecording) {
-  if (!checkOutboxRoom()) return;
   const sound = await finish(conversation);
   if (!sound?.size || duration.value < minDuration) return;
   const audio = { sound, duration: duration.value, levels };
@@ -65,6 +64,7 @@ beforeErase.add(async () => {
 });
 
 async function send(conversation: number, { duration, levels }: UnsentRecording) {
+  if (!checkOutboxRoom()) return;
   const sound = await finish(conversation);
   if (!sound?.size || duration.value < minDuration) return;
   const waveform = resampled(levels, bars.sent).map((level) => Math.round(level * 255));
