@@ -13,7 +13,7 @@ await kith.upsertUsers(['Maya', 'Leo', 'Support'].map((name) => ({ user_id: name
 const announce = (conversation_id, text) =>
   kith.call('Messages.Send', { conversation_id, content: { text: { text } } });
 const isProse = ({ field }) => !/\.(ext|custom\.data)$/.test(field); // These two hold an app's JSON.
-const mask = ({ field, text }) => ({ field, text: text.replace(/\+?\d[\d ()-]{7,}\d/g, '[hidden]') });
+const mask = ({ field, text }) => ({ field, text: text.replace(/\+?\d(?:[ ().-]*\d){8,}/g, '[hidden]') });
 
 const webhook = kith.webhookHandler({
   onCheck: ({ data }) => (data.server_key ? {} : { texts: data.texts.filter(isProse).map(mask) }),
