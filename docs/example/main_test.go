@@ -141,7 +141,7 @@ func TestCustomFeature_ReachesWebhook(t *testing.T) {
 	call("Todos.Add", `{`+here+`,"text":"spam"}`, "rejected by moderation")
 	call("Todos.Add", `{`+here+`,"text":"sweep"}`, `"seq"`)
 	for _, want := range []string{
-		`{"tenant":"demo","user_id":"ann","method":"Profiles.Change","content":{"text":{"text":"spam"}}}`,
+		`{"tenant":"demo","user_id":"ann","method":"Profiles.Change","content":{"text":{"text":"spam"}},"texts":[{"field":"first_name","text":"spam"}]}`,
 		`"method":"Todos.Add","in":{"type":"GROUP"},"content":{"text":{"text":"sweep"}}`,
 		`"type":"todo.added"`,
 	} {
