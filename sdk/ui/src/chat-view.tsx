@@ -19,6 +19,8 @@ interface CommonProps extends Pick<MessageListProps, 'renderMessage' | 'isFocuse
   initialText?: string;
   /** Returns the header of an open chat. To show none, return null. */
   renderHeader?(chat: Chat, defaultHeader: ReactNode): ReactNode;
+  /** Pass false to offer no threads, whose replies do not count as a chat's unread messages. */
+  threads?: boolean;
   /** Adds a back button. */
   onBack?(): void;
   /** Opens a thread with your navigation. By default, the thread replaces the chat until the user goes back. */
@@ -59,7 +61,7 @@ export function ChatView({ chatId, userId, ...props }: ChatViewProps) {
 }
 
 function OpenChat(props: CommonProps & { chat: Chat }) {
-  const { chat, initialText, renderHeader, onBack, onOpenThread, onSignIn, ...list } = props;
+  const { chat, initialText, renderHeader, threads = true, onBack, onOpenThread, onSignIn, ...list } = props;
   const [threadSeq, setThreadSeq] = useState<number>();
   useEffect(() => {
     if (!threadSeq || Platform.OS !== 'android') return;
@@ -72,7 +74,7 @@ function OpenChat(props: CommonProps & { chat: Chat }) {
   const header = <ChatHeader chat={chat} onBack={onBack} />;
   const footer = useFooter(chat);
   const { type, comments } = chat.dialog.info ?? {};
-  const hasThreads = !chat.encrypted && (type === 'GROUP' || (type === 'CHANNEL' && comments));
+  const hasThreads = threads && !chat.encrypted && (type === 'GROUP' || (type === 'CHANNEL' && comments));
   const openThread = (seq: number) => (onOpenThread ? onOpenThread({ chatId: chat.id, seq }) : setThreadSeq(seq));
   return (
     <View style={common.fill}>

@@ -105,7 +105,8 @@ export const defaultStrings = {
   leaveQuestion: (name: string) => `Leave ${name}?`,
   block: 'Block',
   unblock: 'Unblock',
-  blockQuestion: (name: string) => `Block ${name}? They won’t be able to message you.`,
+  blockQuestion: (name: string) =>
+    `Block ${name}? They won’t be able to message you directly. In a group, you’ll see their messages until you leave it.`,
   blocked: 'You blocked this user.',
   report: 'Report',
   reportQuestion: 'Why are you reporting this?',

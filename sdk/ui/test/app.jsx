@@ -44,7 +44,15 @@ function App() {
   const [chatId, setChatId] = useState();
   if (query.has('peer')) return <ChatView userId={query.get('peer')} />;
   if (!chatId) return <ChatList {...listProps} onSelect={(chat) => setChatId(chat.id)} />;
-  return <ChatView {...viewProps} chatId={chatId} renderMessage={renderMessage} onBack={() => setChatId(undefined)} />;
+  return (
+    <ChatView
+      {...viewProps}
+      threads={!query.has('noThreads')}
+      chatId={chatId}
+      renderMessage={renderMessage}
+      onBack={() => setChatId(undefined)}
+    />
+  );
 }
 
 const options = { url: query.get('url'), userId: query.get('user'), getToken, storage: indexedDbStorage() };

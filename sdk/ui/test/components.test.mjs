@@ -230,10 +230,14 @@ appTest('a user who is removed from a group can still copy their unsent text', a
 appTest('a user blocks and unblocks a member, and leaves the group', async (fixture) => {
   const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
   await bob.says(await fixture.group('Club', bob, ann), 'Welcome');
-  const app = await AppUser.open(site.origin, ann);
+  const app = await AppUser.open(site.origin, ann, { noThreads: '' });
   const isBlocked = () => app.page.evaluate((id) => Boolean(globalThis.client.user(id).value.blocked), bob.id);
   await app.presses(/^Club/);
-  await app.chooses('Block', 'Welcome');
+  await app.text('Welcome').last().click({ button: 'right' });
+  await app.sees('Block');
+  assert.equal(await app.page.getByText('Reply in thread').count(), 0);
+  await app.presses('Block');
+  await app.page.getByText(/In a group, you’ll see their messages/).waitFor();
   await app.presses('Block');
   await until(true, isBlocked);
   await app.chooses('Unblock', 'Welcome');
