@@ -195,8 +195,8 @@ test(
     assert.equal(again, chat);
     await until(entry('booking', 'Maya booked this for $12 a day.'), () => inbox(maya));
     await until(true, () => /Email to Leo: 1 unread in booking 1042/.test(backendOutput()) || backendOutput());
-    await maya.send(chat, 'Call +44 7700 900123');
-    await until(entry('booking', 'Call [hidden]'), () => inbox(leo));
+    await maya.send(chat, 'From 12.01.2027 - 2027-01-15 10:30. Call +44 7700 900123');
+    await until(entry('booking', 'From 12.01.2027 - 2027-01-15 10:30. Call [hidden]'), () => inbox(leo));
     assert.deepEqual([...sdk.unreadCountByType(leo.chats.value)], [['booking', 2]]);
     await assert.rejects(maya.openDirect('Leo'), { reason: 'server_key_only' });
     await assert.rejects(maya.call('Profiles.Change', { first_name: 'Support' }), { reason: 'server_key_only' });

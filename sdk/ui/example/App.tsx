@@ -64,7 +64,13 @@ function Market({ user, chatId, setChatId }: { user: string; chatId?: number; se
   );
   if (chatId)
     return (
-      <ChatView chatId={chatId} renderHeader={renderHeader} onBack={() => setChatId(undefined)} onSignIn={reopen} />
+      <ChatView
+        chatId={chatId}
+        threads={false}
+        renderHeader={renderHeader}
+        onBack={() => setChatId(undefined)}
+        onSignIn={reopen}
+      />
     );
   return (
     <>

@@ -13,7 +13,8 @@ await kith.upsertUsers(['Maya', 'Leo', 'Support'].map((name) => ({ user_id: name
 const announce = (conversation_id, text) =>
   kith.call('Messages.Send', { conversation_id, content: { text: { text } } });
 const isProse = ({ field }) => !/\.(ext|custom\.data)$/.test(field); // These two hold an app's JSON.
-const mask = ({ field, text }) => ({ field, text: text.replace(/\+?\d(?:[ ().-]*\d){8,}/g, '[hidden]') });
+const dateOrPhone = /(\b\d{4}-\d\d-\d\d\b|\b\d\d?\.\d\d?\.\d{4}\b)|\+?\d(?:[ ().-]{0,2}\d){8,}/g;
+const mask = ({ field, text }) => ({ field, text: text.replace(dateOrPhone, (_, date) => date ?? '[hidden]') });
 
 const webhook = kith.webhookHandler({
   onCheck: ({ data }) => (data.server_key ? {} : { texts: data.texts.filter(isProse).map(mask) }),
