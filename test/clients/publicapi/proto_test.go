@@ -60,7 +60,7 @@ func find(pkg, name string) protoreflect.Descriptor {
 	return d
 }
 
-// reachable returns the public methods and events, and all fields, types and enum values that they use.
+// reachable returns the public methods, events and webhook bodies, and all fields, types and enum values that they use.
 func reachable() map[protoreflect.Descriptor]bool {
 	found := map[protoreflect.Descriptor]bool{}
 	var visit func(...protoreflect.Descriptor)
@@ -81,6 +81,9 @@ func reachable() map[protoreflect.Descriptor]bool {
 		if number != 0 {
 			visit(api.NewEventBody(uint32(number)).ProtoReflect().Descriptor())
 		}
+	}
+	for _, name := range []string{"WebhookEvent", "MessageCheck", "MessageCheckResult"} {
+		visit(find("kith.api.v1", name))
 	}
 	return found
 }
