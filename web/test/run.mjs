@@ -2,7 +2,7 @@
 
 import { after, before, describe, it } from 'node:test';
 import { browserTests } from './browser-test.mjs';
-import { selectTier } from './tiers.mjs';
+import { selectShard, selectTier } from './tiers.mjs';
 import { shared } from './fixture.mjs';
 // The slowest files come first, so that no long test runs alone at the end.
 import './first-day.test.mjs';
@@ -88,7 +88,7 @@ import './nearby.test.mjs';
 
 /** Many tests wait for timers, so it takes five at once to keep two cores busy. */
 const concurrency = Number(process.env.CONCURRENCY || 5);
-const tests = selectTier(browserTests, process.env.TIER);
+const tests = selectShard(selectTier(browserTests, process.env.TIER), process.env.SHARD);
 
 /**
  * On a busy machine, real-time media stalls and starves the other tests, and a slow election disconnects clients.

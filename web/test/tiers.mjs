@@ -51,6 +51,13 @@ const nightlyTests = [
   /^without a network, all unread messages/,
 ];
 
+/** selectShard returns one shard of the tests, such as "2/6", or all tests if no shard is given. */
+export function selectShard(tests, shard = '1/1') {
+  const [index, count] = shard.split('/').map(Number);
+  assert.ok(index >= 1 && index <= count, `SHARD is "${shard}", want one such as "2/6"`);
+  return tests.filter((_, i) => i % count === index - 1);
+}
+
 /** selectTier returns the tests of a tier, or all tests if no tier is given. */
 export function selectTier(tests, tier) {
   const smoke = Object.values(smokeTests).map((prefix) => {
