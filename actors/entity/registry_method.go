@@ -31,6 +31,7 @@ type Method struct {
 	Setting       bool          // changes a setting of the caller's account
 	Audit         string        // the audit log's action for a call as the tenant, or ""
 	Searches      bool          // rate-limited separately from other queries
+	Streams       bool          // rate-limited separately from a server key's other calls
 	Always        bool          // available over HTTP to users with unmet requirements
 	Limited       pb.Op_Limited // restriction for callers with a LIMITED sanction
 	Since         uint32        // the Contract version that added it
@@ -114,6 +115,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		Gateway:      op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		Limited:       op.GetLimited(),
+		Streams:       op.GetStreams(),
 		Revokes:       op.GetRevokes(),
 		asTenantSince: op.GetAsTenantSince(),
 		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),

@@ -42,6 +42,9 @@ type Env struct {
 	// Rooms provides room presence to queries. If nil, all rooms are empty.
 	Rooms RoomPresence
 
+	// PartialTexts provides the text of streamed messages. If nil, they are all empty.
+	PartialTexts PartialTexts
+
 	// Index provides the search index to queries. It is nil if the node has no index.
 	Index Reader
 

@@ -23,6 +23,7 @@ type Tx struct {
 	storeID    uint64           // Env.Incarnation
 	generation uint64           // Env.Generation
 	lags       []*ClockLag      // Env.Lags
+	partial    PartialTexts     // Env.PartialTexts
 	local      map[string]*slot // rows that this Step wrote
 	order      []string         // keys of local, in order of first write
 	touched    []uint32         // tables that this Step wrote
@@ -108,6 +109,7 @@ func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
 	tx.ahead = env.SystemTime.Sub(env.Now)
 	tx.restored = env.RestoredAt
 	tx.lags = env.Lags
+	tx.partial = env.PartialTexts
 	tx.storeID = env.Incarnation
 	tx.generation = env.Generation
 	return tx

@@ -3,7 +3,6 @@ package feature
 import (
 	"kith.example/actors/entity"
 	"kith.example/actors/feature/automation/assistants"
-	"kith.example/actors/feature/automation/botdrafts"
 	"kith.example/actors/feature/automation/bots"
 	"kith.example/actors/feature/automation/botupdates"
 	"kith.example/actors/feature/automation/inline"
@@ -167,7 +166,6 @@ var All = []entity.Feature{
 	assistants.Feature,
 	automod.Feature,
 	bots.Feature,
-	botdrafts.Feature,
 	inline.Feature,
 	botupdates.Feature,
 }

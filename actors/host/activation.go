@@ -142,6 +142,7 @@ func (a *Activation) run(j *Job) bool {
 	env := entity.Env{Now: c.Now(), SystemTime: c.Clock.Now(), RestoredAt: c.RestoredAt, Lags: c.time.anchor.Load().lags, Policy: a.policy}
 	env.Incarnation = c.incarnation()
 	env.Generation = c.generation
+	env.PartialTexts = c.steppedTexts
 	if j.asks != nil {
 		env.Answers = j.asks.answers
 	}
@@ -187,6 +188,8 @@ func (a *Activation) run(j *Job) bool {
 		a.suspend(j, spent, out.Asks)
 		return false
 	}
+	c.steppedTexts.Apply(out.Signals)
+	c.steppedTexts.Apply(out.Events)
 	if out.Err != nil && j.call != nil {
 		c.throttle.refund(j.call)
 	}

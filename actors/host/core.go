@@ -253,6 +253,7 @@ func NewCore(cfg Config) (*Core, error) {
 // all of its entries.
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
+	r.steppedTexts.reset(r.publishedTexts.snapshot()) // A new leader continues the streams.
 	c.outbox.core = c
 	c.timers.core = c
 	c.sweeper.core = c

@@ -45,6 +45,7 @@ func (v *readContext) env(pol *policy.Policy) entity.Env {
 		Now: r.Now(), SystemTime: r.Clock.Now(), Policy: pol, Online: r.Online, Rooms: r.Rooms,
 		LastWrite: r.lastWrites.last, Incarnation: r.incarnation(), Watchdog: &v.watchdog, Coroutines: r.coroutines,
 		Contract: r.contract(), LastWriteBound: r.lastWrites.bound, LastDialogWrite: r.lastWrites.lastOfDialogs, Results: &r.results,
+		PartialTexts: r.publishedTexts,
 	}
 	if r.indexer != nil {
 		env.Index = &v.index

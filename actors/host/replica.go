@@ -40,6 +40,8 @@ type Replica struct {
 	lastWrites     lastWrites
 	results        resultCache
 	recipients     pendingRecipients
+	publishedTexts *PartialTexts    // for queries
+	steppedTexts   *PartialTexts    // for Steps, which must also see the chunks that are not published yet
 	indexConsumer  *entity.Consumer // nil if no feature declares an index
 	indexer        *indexer         // nil if this node has no index
 	time           serverClock
@@ -66,6 +68,9 @@ func NewReplica(cfg Config) (*Replica, error) {
 	r := &Replica{Config: cfg, metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
 	r.dailyBudgets = tenancy.NewSlot(r.dailyBudgetOf)
 	r.queue.slots = cfg.Served.Limiter().NewPool(queryConfig)
+	textMemory := NewPartialMemory(cfg.Served.Limiter())
+	r.publishedTexts = NewPartialTexts(textMemory)
+	r.steppedTexts = NewPartialTexts(textMemory)
 	r.ownership.Store(new(cfg.InitialOwnership))
 	view := cfg.Storage.Snapshot()
 	defer r.closeView(view)
@@ -196,8 +201,12 @@ func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 	return r.Policy(call.To.Tenant)
 }
 
+// PublishedTexts returns the streamed messages that queries see.
+func (r *Replica) PublishedTexts() entity.PartialTexts { return r.publishedTexts }
+
 // publishAll passes durable events, or signals, to the listener.
 func (r *Replica) publishAll(events []*entity.Event) {
+	r.publishedTexts.Apply(events)
 	for _, e := range events {
 		if e.Seq != 0 {
 			r.heads.update(e)

@@ -40,12 +40,18 @@ const commandBit, searchBit = 1 << 61, 1 << 60
 // essentialBit selects the bucket for a user's deletions, exports and reports.
 const essentialBit = 1 << 58
 
+// streamBit selects a server key's bucket for the chunks of streamed messages, which is streamFactor times as large and
+// fast as its other one. By default, that is 10 chunks per second for 1,000 streams.
+const streamBit, streamFactor = 1 << 57, 100
+
 // ForMethod returns the key that calls to m are charged to. m may be nil. Commands have a separate bucket,
 // so that reads triggered by other users' activity cannot prevent the user from sending, leaving or
 // blocking. Searches also have a separate bucket, so that they cannot starve other reads. So do essential
 // commands, which must work for a user who sends too many messages.
 func (u User) ForMethod(m *entity.Method) User {
 	switch {
+	case m != nil && m.Streams && u.Number&keyBit != 0:
+		u.Number |= streamBit
 	case m == nil || u.Number&keyBit != 0:
 	case usesEssentialBucket(m):
 		u.Number |= essentialBit
@@ -212,6 +218,10 @@ func rateOf(u User, p *policy.Policy) Rate {
 	burst := RequestBurst.Of(p)
 	if u.Number&botBit != 0 {
 		burst = perMinute / 10
+	}
+	if u.Number&streamBit != 0 {
+		perMinute *= streamFactor
+		burst *= streamFactor
 	}
 	return Rate{Per(perMinute, time.Minute).Each, burst}
 }

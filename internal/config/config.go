@@ -15,6 +15,7 @@ import (
 	"kith.example/internal/backup"
 	"kith.example/internal/legal/processors"
 	"kith.example/internal/llm/moderation"
+	"kith.example/internal/mcpclient"
 	"kith.example/internal/outbound"
 	"kith.example/internal/service/assistants"
 	"kith.example/internal/service/calls"
@@ -267,6 +268,8 @@ type Tenant struct {
 	// Review configures moderation of assistant prompts and answers. Default: only the built-in self-harm
 	// rules.
 	Review moderation.Config `toml:"review"`
+	// MCPServers holds the MCP servers whose tools the tenant's assistants can call, by name. Default: none.
+	MCPServers map[string]mcpclient.Config `toml:"mcp_servers"`
 	// ContentReview checks posts, comments and unencrypted messages after delivery, and opens a case for each
 	// match. Default: none.
 	ContentReview moderation.MessageConfig `toml:"content_review"`

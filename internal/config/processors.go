@@ -36,6 +36,10 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 			all[len(all)-1].Called = item.Name
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(t.MCPServers)) {
+		named(processors.MCPServerPrefix+name, processors.MCPServer, t.MCPServers[name].URL, processors.Label{})
+		all[len(all)-1].Called = name
+	}
 	add("review_moderation", processors.Moderation, t.Review.Moderation.URL)
 	add("review_webhook", processors.Reviewer, t.Review.Webhook.URL)
 	add("content_review_moderation", processors.ContentReview, t.ContentReview.Moderation.URL)

@@ -66,6 +66,8 @@ func purposeOf(p processors.Party) string {
 		return "translation"
 	case processors.Transcriber:
 		return "transcription"
+	case processors.MCPServer:
+		return "assistants"
 	case processors.WebPush, processors.Push, processors.PushWebhook:
 		return "push"
 	}

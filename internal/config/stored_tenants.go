@@ -18,7 +18,7 @@ import (
 var storedSettings = []string{
 	"profile", "plan", "policy.*", "accounts", "audience", "run_by",
 	"keys.eddsa", "keys.es256", "keys.rs256", "keys.jwks",
-	"webhook.*", "callbacks.*", "review.rules.*", "content_review.rules.*", "calendar.*", "processors.*", "premium.*",
+	"webhook.*", "callbacks.*", "mcp_servers.*", "review.rules.*", "content_review.rules.*", "calendar.*", "processors.*", "premium.*",
 	"push.wait", "push.contact", "push.insecure_endpoints", "push.webhook.*", "push.fcm.key",
 	"push.apns.key", "push.apns.key_id", "push.apns.team_id", "push.apns.topic", "push.apns.sandbox",
 }

@@ -215,6 +215,7 @@ func (c Config) checkTenants(k *checker) {
 		k.lines(key+".scanner.", t.Scanner.Validate())
 		k.lines(key+".push.", t.Push.Validate())
 		k.lines(key+".review.", t.Review.Validate())
+		c.checkMCPServers(k, name)
 		k.lines(key+".content_review.", t.ContentReview.Config().Validate())
 		k.lines(key+".calendar.", t.Calendar.validate())
 	}

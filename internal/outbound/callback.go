@@ -104,7 +104,7 @@ func (c Callback) Validate() error {
 
 // validateURL rejects the obviously private hosts early. The transport checks all others when it dials.
 func (c Callback) validateURL() error {
-	if err := (Webhook{URL: c.URL, InsecureHTTP: true, InsecurePrivateAddresses: true}).validateURL(); err != nil || c.InsecureURLs {
+	if err := (Webhook{URL: c.URL, InsecureHTTP: true, InsecurePrivateAddresses: true}).ValidateURL(); err != nil || c.InsecureURLs {
 		return err
 	}
 	host := hostOf(c.URL)

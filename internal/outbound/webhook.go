@@ -56,7 +56,7 @@ func (w Webhook) Validate() error {
 		return nil
 	}
 	var errs []error
-	if err := w.validateURL(); err != nil {
+	if err := w.ValidateURL(); err != nil {
 		errs = append(errs, fmt.Errorf("url %w", err))
 	}
 	if _, err := w.signers(); err != nil {
@@ -68,8 +68,8 @@ func (w Webhook) Validate() error {
 	return errors.Join(errs...)
 }
 
-// validateURL never includes the URL in an error, because it may contain a secret.
-func (w Webhook) validateURL() error {
+// ValidateURL checks only the URL. It never includes the URL in an error, because it may contain a secret.
+func (w Webhook) ValidateURL() error {
 	if w.URL == "" {
 		return errors.New("is missing")
 	}
@@ -86,7 +86,7 @@ func (w Webhook) validateURL() error {
 	case u.Hostname() == "":
 		return errors.New("has no host")
 	case u.User != nil || u.Fragment != "":
-		return errors.New("must not contain credentials or a fragment; use the signature to authenticate requests")
+		return errors.New("must not contain credentials or a fragment; use the secret or token to authenticate requests")
 	}
 	address, err := netip.ParseAddr(u.Hostname())
 	if err == nil && !w.InsecurePrivateAddresses && !isPublic(address) {

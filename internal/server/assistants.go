@@ -9,6 +9,7 @@ import (
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/legal/processors"
 	"kith.example/internal/llm/moderation"
+	"kith.example/internal/mcpclient"
 	"kith.example/internal/service/aiapi"
 	"kith.example/internal/service/assistants"
 	"kith.example/internal/service/translate"
@@ -21,6 +22,7 @@ func (n *Node) assistantService() service {
 			n.assistants, err = assistants.New(assistants.Deps{
 				Registry: n.registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Log: n.Log, Metrics: n.Metrics, Pool: n.outbound,
 				Tenants: n.Tenants, Review: func(t *tenancy.Tenant) moderation.Config { return tenantconf.Of(t).Review }, Reviewers: n.reviewersOf,
+				MCPServers: func(t *tenancy.Tenant) map[string]mcpclient.Config { return tenantconf.Of(t).MCPServers }, Recipient: n.processorName,
 			})
 			return err
 		},
@@ -52,6 +54,16 @@ func (n *Node) reviewersOf(tenant entity.Tenant) (names []string) {
 		}
 	}
 	return names
+}
+
+// processorName returns the display name of a tenant's data processor, or "" if it has none with that ID.
+func (n *Node) processorName(tenant entity.Tenant, id string) (name string) {
+	for _, p := range n.processorRegister(tenant).Parties {
+		if p.ID == id {
+			name, _ = p.DisplayName()
+		}
+	}
+	return name
 }
 
 func (n *Node) translationService() service {

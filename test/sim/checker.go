@@ -251,7 +251,7 @@ func (c *checker) submit(call *entity.Call) {
 		return
 	}
 	if call.Method.ReadOnly() {
-		c.w.core.Submit(call, func(res entity.Result) { c.checkQuery(call, res) })
+		c.w.core.Submit(call, func(res entity.Result) { c.checkQuery(c.w.core.Replica, call, res) })
 		return
 	}
 	c.submitThen(call, c.onReply)
@@ -318,8 +318,10 @@ func (c *checker) queryEnv(to entity.Ref) entity.Env {
 }
 
 // checkQuery compares the reply to a query with the durable model.
-func (c *checker) checkQuery(call *entity.Call, res entity.Result) {
-	want := c.w.reg.Query(c.withRevision(), call, c.queryEnv(call.To))
+func (c *checker) checkQuery(on *host.Replica, call *entity.Call, res entity.Result) {
+	env := c.queryEnv(call.To)
+	env.PartialTexts = on.PublishedTexts()
+	want := c.w.reg.Query(c.withRevision(), call, env)
 	got := Format(entity.Outcome{Reply: res.Reply, Err: res.Err})
 	if got != Format(want) {
 		c.w.fail("%s on %s: want, from the durable rows,\n%s\ngot\n%s", call.Method.Name, call.To, Format(want), got)

@@ -232,7 +232,7 @@ func (c *Cluster) runQueryAt(q *pendingQuery, n *Node) {
 				c.queries = slices.DeleteFunc(c.queries, func(other *pendingQuery) bool { return other == q })
 				c.unanswered--
 				c.Counts["queries answered"]++
-				c.w.check.checkQuery(q.call, res)
+				c.w.check.checkQuery(n.Replica, q.call, res)
 			})
 		}
 	})

@@ -156,6 +156,7 @@ func (t *Term) Open(log host.ReplicatedLog) (bool, error) {
 		return false, nil
 	}
 	core, err := t.node.NewCore(termScheduler{c.w, t}, log)
+	c.w.interruptAnswers()
 	if err != nil {
 		return false, err
 	}

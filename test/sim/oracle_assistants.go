@@ -38,6 +38,7 @@ type question struct {
 	text            string // acknowledged chunks of the current attempt
 	answer          uint64 // seq of the answer message, or zero
 	ended           bool
+	interrupted     bool // a new Core may have lost the text of the current attempt, which is only in memory
 	plannedAttempts int
 }
 
@@ -211,6 +212,7 @@ func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 			o.w.fail("%s: attempt %d at the answer to %d begins after attempt %d; it has ended: %v", c.To, attempt, req.Question, q.attempt, q.ended)
 		default:
 			q.attempt = attempt
+			q.interrupted = false
 			q.text = ""
 		}
 	case *pb.WriteAnswerRequest:
@@ -221,6 +223,18 @@ func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 				c.To, req.Attempt, req.Question, q.attempt, q.ended)
 		case req.Offset == utf16Len(q.text):
 			q.text += req.Text
+		}
+	}
+}
+
+// interruptAnswers records that a new Core has started.
+func (w *world) interruptAnswers() {
+	if w.check == nil {
+		return
+	}
+	for _, t := range w.check.oracle.conversations {
+		for _, seq := range t.openQuestions() {
+			t.questions[seq].interrupted = true
 		}
 	}
 }
@@ -285,6 +299,9 @@ func (t *conversationModel) recordAnswer(seq uint64, m *pb.MessageSent) string {
 	if m.Generated.Ending > pb.Generated_FAILED {
 		q.text = ""
 	}
+	if q.interrupted {
+		return ""
+	}
 	if q.text == "" && m.Generated.Notice && !markerPattern.MatchString(shown) {
 		return ""
 	}
@@ -300,7 +317,8 @@ func (t *conversationModel) checkAssistantReply(c *entity.Call, reply proto.Mess
 	switch reply := reply.(type) {
 	case *pb.OpenAnswersResponse:
 		if !slices.EqualFunc(reply.Answers, t.openQuestions(), func(a *pb.OpenAnswerItem, seq uint64) bool {
-			return a.Question == seq && a.Attempt == t.questions[seq].attempt && a.Length == utf16Len(t.questions[seq].text)
+			q := t.questions[seq]
+			return a.Question == seq && a.Attempt == q.attempt && (q.interrupted || a.Length <= utf16Len(q.text))
 		}) {
 			return fmt.Sprintf("wrong open questions or answer progress; want questions %v", t.openQuestions())
 		}
@@ -327,12 +345,16 @@ func (t *conversationModel) checkAnswerText(user string, req *pb.AnswerTextReque
 		if !growing && !ended {
 			continue
 		}
+		if q.interrupted {
+			return ""
+		}
 		whole := utf16.Encode([]rune(q.text))
 		if ended && q.text == "" {
 			whole = utf16.Encode([]rune(t.messages[req.Seq].content.GetText().GetText()))
 		}
 		rest := string(utf16.Decode(whole[min(int(reply.Offset), len(whole)):]))
-		if reply.Offset > req.Offset || !strings.HasPrefix(rest, reply.Text) || reply.More != (rest != reply.Text) {
+		// A node may not have received the latest chunks of an open answer.
+		if reply.Offset > req.Offset || !strings.HasPrefix(rest, reply.Text) || ended && reply.More != (rest != reply.Text) {
 			return fmt.Sprintf("wrong text at this offset; want %.200q", rest)
 		}
 		return ""

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith.example/actors/entity"
+	"kith.example/actors/host"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/test/mutant"
@@ -135,6 +136,7 @@ type Server struct {
 	traffic         Traffic // of the last call
 	memories        map[entity.Ref]*entity.Memory
 	results         resultMap
+	partialTexts    *host.PartialTexts
 	limited         limitedUsers
 	tells           []*entity.Tell // not delivered yet
 	answers         entity.Answers // replies to the queries of the current step
@@ -190,6 +192,7 @@ func NewServer(reg *entity.Registry) *Server {
 	}
 	s := &Server{
 		reg: reg, memories: map[entity.Ref]*entity.Memory{}, limited: limitedUsers{},
+		partialTexts:    host.NewPartialTexts(host.NewPartialMemory(nil)),
 		externalReplies: map[*entity.Method]func(proto.Message) proto.Message{},
 		now:             scriptEpoch,
 		policy:          &pol,
@@ -533,6 +536,8 @@ func (s *Server) env() entity.Env {
 		Answers:     s.answers,
 		Online:      s.Online,
 		Rooms:       s.Occupants,
+
+		PartialTexts: s.partialTexts,
 	}
 }
 
@@ -645,6 +650,7 @@ func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outco
 		st.lastWrites[ref] = st.revision
 	}
 	warm.MarkDurable(out.Version)
+	s.partialTexts.Apply(slices.Concat(out.Signals, out.Events))
 	for _, e := range slices.Concat(out.Events, out.Signals) {
 		if s.OnEvent != nil {
 			s.OnEvent(e)

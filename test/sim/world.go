@@ -146,6 +146,7 @@ func (w *world) start() error {
 	}
 	w.db = db
 	w.core, err = host.NewCore(w.config(db))
+	w.interruptAnswers()
 	return errors.Join(err, w.onRestart())
 }
 

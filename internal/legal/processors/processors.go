@@ -31,6 +31,9 @@ const Path = "/processors"
 // TranslatorID and TranscriberID are the party IDs that Translations.Capabilities returns.
 const TranslatorID, TranscriberID = "translator", "transcriber"
 
+// MCPServerPrefix and the name of an MCP server form its party ID.
+const MCPServerPrefix = "mcp_"
+
 // A Field is a category of personal data. Name is its identifier, and About is its English description for
 // users.
 type Field struct{ Name, About string }

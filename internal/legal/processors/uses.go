@@ -63,6 +63,12 @@ var (
 		key{"Reference", Field{"account_number", "A number that identifies your account"}},
 		key{"Title", Field{"app_name", "The name of your app"}}, key{"checkout", cardDetails}, key{"address", ipAddress})
 
+	// MCPServer covers the arguments of a tool call, and the context that is sent with them.
+	MCPServer = declare("Assistant tools", "Runs the tools that an assistant uses to answer you, with your consent.",
+		key{"arguments", Field{"tool_arguments", "The assistant’s requests, which can repeat your question and anything it has read"}},
+		key{"user_id", account}, key{"conversation_id", where}, key{"external_id", where}, key{"custom_type", where},
+		key{"tenant", impersonal}, key{"assistant", impersonal})
+
 	Moderation = declare("Assistant moderation", "Checks questions and answers for prohibited content.",
 		key{"input", reviewed}, key{"model", impersonal})
 	Reviewer = declare(Moderation.title, Moderation.purpose,
@@ -152,6 +158,7 @@ var anyAssistant = declare("Assistant", "Answers your questions, with your conse
 	key{"AREA", Field{"area", "Your area, if you allow it"}},
 	key{"RECOMMENDATIONS", Field{"recommendations", "Your recommendations, if you allow it"}},
 	key{"IS_MINOR", strict},
+	key{"TOOL_RESULTS", Field{"tool_results", "The results of the tools that the assistant uses, if it has any"}},
 	key{"api", Field{"api", "Requests that apps send with your token, and the messages, chats, events and people the assistant looks up to answer them"}})
 
 // Assistant returns the Use for an assistant that can be granted the given scopes.

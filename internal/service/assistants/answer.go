@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// Answer text is committed in chunks: every pieceEvery, which is frequent enough to look smooth, or as
+	// Answer text is sent in chunks: every pieceEvery, which is frequent enough to look smooth, or as
 	// soon as pieceBytes are buffered. pieceBytes is also the maximum chunk size.
 	pieceEvery, pieceBytes = 100 * time.Millisecond, 4 << 10
 	// After a transient provider error, the backoff is retryPause times the attempt number, or the
@@ -42,6 +42,7 @@ type answer struct {
 	w         *Worker
 	in        entity.Ref
 	question  uint64
+	changed   <-chan struct{} // signals that a tool call may have been decided
 
 	begun        *pb.BeginAnswerResponse      // the current attempt
 	asked        *pb.AssistantHistoryResponse // the question and chat history, as last fetched
@@ -52,8 +53,8 @@ type answer struct {
 	picks     *pb.RecommendResponse // cached per attempt, because each request counts toward a daily quota
 
 	text    strings.Builder // approved text of the current attempt
-	written int             // bytes of text already stored in the conversation
-	offset  int             // length of the stored text in UTF-16 code units
+	written int             // bytes of text already sent to the conversation
+	offset  int             // length of the sent text in UTF-16 code units
 	wroteAt time.Time
 }
 
@@ -125,16 +126,17 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	if ending != 0 || err != nil && !errors.Is(err, errGone) {
 		return refused(ending, err)
 	}
-	leave, err := a.Acquire(ctx)
-	if err != nil {
+	tools, hasAllTools := a.w.offeredTools(ctx, a.in.Tenant, a.Assistant)
+	loop := &toolLoop{answer: a, tools: tools, bytesLeft: a.Assistant.Context()}
+	if loop.leave, err = a.Acquire(ctx); err != nil {
 		return 0, err
 	}
-	defer leave()
+	defer loop.release()
 	p, ending, err := a.compose(ctx)
 	if p == nil {
 		return refused(ending, err)
 	}
-	request := p.request()
+	request := p.request(len(tools) > 0, hasAllTools)
 	if err := a.RecordDisclosure(request.Messages); err != nil {
 		return refused(a.Ending(moderation.Verdict{}, llm.Result{}, err))
 	}
@@ -142,7 +144,7 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 		return 0, err
 	}
 	a.quotesOthers = len(a.Receipt.Grants)+len(a.Receipt.Sources) > 0 || a.Receipt.Forwarded
-	return a.stream(ctx, request)
+	return a.stream(ctx, loop, request)
 }
 
 // refused converts a permanent error from a call made on the asker's behalf into the ending REFUSED. Other
@@ -243,9 +245,9 @@ func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Endi
 	return 0, nil
 }
 
-// stream calls the model and moderates its output. A separate goroutine stores the approved text, so that
+// stream calls the model and moderates its output. A separate goroutine sends the approved text, so that
 // it is flushed even while the model is stalled.
-func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Generated_Ending, err error) {
+func (a *answer) stream(ctx context.Context, loop *toolLoop, request llm.Request) (ending pb.Generated_Ending, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	pieces := make(chan string)
@@ -264,7 +266,7 @@ func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Gen
 	}()
 	var result llm.Result
 	verdict, err := a.Reviewer.Answer(ctx, a.Strict, func(write func(string) error) (err error) {
-		result, err = a.Chat(ctx, request, write)
+		result, err = loop.run(ctx, request, write)
 		return err
 	}, func(text string) error {
 		select {
@@ -274,11 +276,17 @@ func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Gen
 			return context.Cause(ctx)
 		}
 	})
+	if loop.verdict.Blocked {
+		verdict = loop.verdict
+	}
+	if errors.Is(err, errToolLoop) && !verdict.Blocked {
+		return pb.Generated_FAILED, nil
+	}
 	return a.Ending(verdict, result, err)
 }
 
-// flushPeriodically buffers text from pieces and stores it every pieceEvery. Text that is still buffered
-// when the channel closes is stored later, together with the ending.
+// flushPeriodically buffers text from pieces and sends it every pieceEvery. Text that is still buffered
+// when the channel closes is sent later, together with the ending.
 func (a *answer) flushPeriodically(ctx context.Context, pieces <-chan string) error {
 	due := time.NewTimer(pieceEvery)
 	defer due.Stop()
@@ -302,7 +310,7 @@ func (a *answer) flushPeriodically(ctx context.Context, pieces <-chan string) er
 	}
 }
 
-// write stores the unwritten text in the conversation. If ending is set, it also closes the answer.
+// write sends the unwritten text to the conversation. If ending is set, it also closes the answer.
 func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 	if ending > pb.Generated_FAILED { // These endings discard the text.
 		a.text.Reset()

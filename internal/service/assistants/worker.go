@@ -6,7 +6,7 @@
 // open answers, starts the missing ones and cancels the rest. A timer in the conversation requests
 // stalled answers again, so no state here has to survive a crash.
 //
-// answer.go generates one answer and prompt.go builds its prompt. pipeline.go and quotes.go are
+// answer.go generates one answer, prompt.go builds its prompt, and tool_calls.go runs its tools. pipeline.go and quotes.go are
 // shared with the AI API. Questions and answers are never logged.
 package assistants
 
@@ -32,6 +32,7 @@ import (
 	"kith.example/actors/tenancy"
 	"kith.example/internal/llm"
 	"kith.example/internal/llm/moderation"
+	"kith.example/internal/mcpclient"
 	"kith.example/internal/outbound"
 	"kith.example/internal/workgroup"
 )
@@ -50,7 +51,11 @@ type Deps struct {
 	Assistants map[string]Config // by name; validated
 	Tenants    *tenancy.Registry
 	Review     func(*tenancy.Tenant) moderation.Config // returns validated settings
-	Pool       *outbound.Pool                          // for moderation requests
+	Pool       *outbound.Pool                          // for moderation requests and tool calls
+	// MCPServers returns a tenant's validated MCP servers, by name.
+	MCPServers func(*tenancy.Tenant) map[string]mcpclient.Config
+	// Recipient returns the display name of one of a tenant's data processors, for receipts.
+	Recipient func(t entity.Tenant, id string) string
 	// Reviewers returns the display names of a tenant's external moderation services, for receipts.
 	Reviewers func(entity.Tenant) []string
 	Log       *slog.Logger
@@ -95,25 +100,32 @@ func (a *Assistant) Acquire(ctx context.Context, asker limiter.Party) (leave fun
 // A Worker generates assistant answers for all tenants. It implements host.Consumer, and defers events
 // until Serve is called.
 type Worker struct {
-	deps       Deps
-	assistants map[string]*Assistant // by name
-	reviewers  *tenancy.Slot[reviewer]
-	metrics    *metrics
-	slots      *limiter.Pool // one for each running or queued answer
-	startedAt  int64         // Unix milliseconds
+	deps        Deps
+	assistants  map[string]*Assistant // by name
+	reviewers   *tenancy.Slot[reviewer]
+	toolServers *tenancy.Slot[toolServers]
+	metrics     *metrics
+	slots       *limiter.Pool // one for each running or queued answer
+	startedAt   int64         // Unix milliseconds
 
 	workers *workgroup.Group
 	node    Node // set by Serve
 
-	mu      sync.Mutex                                   // guards the fields below
-	answers map[entity.Ref]map[uint64]context.CancelFunc // by conversation and question
+	mu      sync.Mutex                               // guards the fields below
+	answers map[entity.Ref]map[uint64]*runningAnswer // by conversation and question
+}
+
+// A runningAnswer controls the goroutine of an answer.
+type runningAnswer struct {
+	cancel  context.CancelFunc
+	changed chan struct{} // has room for one signal
 }
 
 // New creates a Worker, with a client for each assistant. It fails if an API key file cannot be read.
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
 		deps: deps, assistants: map[string]*Assistant{}, workers: workgroup.New(deps.Log),
-		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
+		answers: map[entity.Ref]map[uint64]*runningAnswer{}, startedAt: time.Now().UnixMilli(),
 	}
 	w.slots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "assistant_answers", Capacity: maxAnswers})
 	for name, c := range deps.Assistants {
@@ -124,6 +136,7 @@ func New(deps Deps) (w *Worker, err error) {
 		w.assistants[name] = newAssistant(name, c, client, deps.Tenants.Limiter())
 	}
 	w.reviewers = tenancy.NewSlot(w.newReviewer)
+	w.toolServers = tenancy.NewSlot(w.newToolServers)
 	w.metrics, err = newMetrics(deps.Metrics)
 	return w, err
 }
@@ -148,8 +161,8 @@ func (w *Worker) Yield() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, answers := range w.answers {
-		for _, cancel := range answers {
-			cancel()
+		for _, running := range answers {
+			running.cancel()
 		}
 	}
 }
@@ -225,9 +238,13 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for question, cancel := range w.answers[e.Ref] {
+	for question, running := range w.answers[e.Ref] {
 		if question < e.Seq && !slices.Contains(questions, question) {
-			cancel()
+			running.cancel()
+		}
+		select {
+		case running.changed <- struct{}{}:
+		default:
 		}
 	}
 	for _, question := range questions {
@@ -239,15 +256,16 @@ func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 			continue
 		}
 		if w.answers[e.Ref] == nil {
-			w.answers[e.Ref] = map[uint64]context.CancelFunc{}
+			w.answers[e.Ref] = map[uint64]*runningAnswer{}
 		}
 		ctx, cancel := context.WithCancel(w.workers.Context())
-		w.answers[e.Ref][question] = cancel
+		running := &runningAnswer{cancel, make(chan struct{}, 1)}
+		w.answers[e.Ref][question] = running
 		w.metrics.open.Inc()
 		w.workers.Go(func() {
 			defer slot.Release()
 			defer w.drop(e.Ref, question)
-			(&answer{w: w, in: e.Ref, question: question}).run(ctx)
+			(&answer{w: w, in: e.Ref, question: question, changed: running.changed}).run(ctx)
 		})
 	}
 }
@@ -255,7 +273,7 @@ func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 func (w *Worker) drop(in entity.Ref, question uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.answers[in][question]()
+	w.answers[in][question].cancel()
 	delete(w.answers[in], question)
 	if len(w.answers[in]) == 0 {
 		delete(w.answers, in)

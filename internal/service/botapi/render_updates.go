@@ -23,6 +23,9 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_MEMBER_LEFT:         renderMembersUpdate,
 	pb.BotUpdate_CALLBACK_QUERY:      renderCallbackQuery,
 
+	// Drafts.
+	pb.BotUpdate_STOPPED_MESSAGE_GENERATION: renderStoppedDraft,
+
 	// Polls.
 	pb.BotUpdate_POLL_ANSWER: renderPollAnswer,
 

@@ -12,6 +12,9 @@ type Update struct {
 	EditedChannelPost *Message       `json:"edited_channel_post,omitempty"`
 	CallbackQuery     *CallbackQuery `json:"callback_query,omitempty"`
 
+	// Drafts.
+	StoppedMessageGeneration *MessageGenerationStopped `json:"stopped_message_generation,omitempty"`
+
 	// Polls.
 	PollAnswer *PollAnswer `json:"poll_answer,omitempty"`
 

@@ -1,10 +1,8 @@
 package assistants
 
 import (
-	"encoding/hex"
-	"strconv"
+	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,20 +12,20 @@ import (
 )
 
 const (
-	// maxAnswerBytes limits the size of an answer, and maxAnswerTime limits its duration, measured from
-	// the question. Both match Easemob's limits.
-	maxAnswerBytes, maxAnswerTime = 128 << 10, 30 * time.Minute
+	// maxAnswerBytes limits the size of an answer. It matches Easemob's limit.
+	maxAnswerBytes = 128 << 10
 	// maxAttempts limits the attempts at one answer, including retries after model or server failures.
 	maxAttempts = 3
-	// partBytes is the size of an AnswerPart. It is small because every chunk rewrites the last part. The
-	// longest answer needs 256 parts.
-	partBytes = 512
+	// linkOverlap is how many bytes before a chunk are searched for the start of a link.
+	linkOverlap = 512
 )
 
 func waiting(v *entity.View, _ *pb.WaitingAnswersRequest) (*pb.WaitingAnswersResponse, error) {
 	resp := &pb.WaitingAnswersResponse{}
-	for key := range openAnswers.Scan(v, nil) {
-		resp.Questions = append(resp.Questions, key.Seq)
+	for key, a := range openAnswers.Scan(v, nil) {
+		if a.Writer == byAssistant {
+			resp.Questions = append(resp.Questions, key.Seq)
+		}
 	}
 	return resp, nil
 }
@@ -56,35 +54,41 @@ func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, 
 		return &pb.BeginAnswerResponse{}, nil
 	}
 	if conversation.PlainText(tx.Event(req.Question).Body.(*pb.MessageSent).Content) == "" {
-		end(tx, req.Question, pb.Generated_NO_TEXT)
+		end(tx, req.Question, pb.Generated_NO_TEXT, "")
 		return &pb.BeginAnswerResponse{}, nil
 	}
 	a := openAnswers.Edit(tx, key)
-	if a.Attempt == maxAttempts {
-		end(tx, req.Question, pb.Generated_FAILED)
+	r := receipts.Edit(tx, pb.AnswerReceiptKey(key))
+	if a.Attempt == maxAttempts || slices.ContainsFunc(r.ToolCalls, wasAllowed) { // Another attempt could repeat the action.
+		end(tx, req.Question, pb.Generated_FAILED, "")
 		return &pb.BeginAnswerResponse{}, nil
 	}
-	if a.Length > 0 {
-		parts.DeleteAll(tx, pb.AnswerPartBySeq(req.Question))
-		tx.AsAssistant(a.Assistant, func() { tx.Signal(&pb.AnswerChunk{Question: req.Question, Attempt: a.Attempt + 1}) })
+	if settleCalls(r) {
+		saveCalls(tx, req.Question, r)
+	}
+	if partialOf(tx, req.Question, a).Length > 0 {
+		tx.AsAssistant(a.Assistant, func() { signalText(tx, req.Question, entity.PartialText{Attempt: a.Attempt + 1}, "", nil) })
 	}
 	a.Attempt = a.Attempt + 1
-	a.Length = 0
-	a.Bytes = 0
-	a.LastPart = 0
 	a.GrownAt = tx.Now().UnixMilli()
 	openAnswers.Put(tx, key, a)
-	return &pb.BeginAnswerResponse{
+	resp := &pb.BeginAnswerResponse{
 		Attempt: a.Attempt, Last: a.Attempt == maxAttempts, Assistant: a.Assistant, Asker: conversation.Name(tx, a.Asker),
 		InGroup: conversation.Of(tx).Type == pb.Conversation_GROUP,
-	}, nil
+	}
+	if resp.InGroup {
+		details := conversation.Details(tx)
+		resp.ExternalId = details.GetExternalId()
+		resp.CustomType = details.GetCustomType()
+	}
+	return resp, nil
 }
 
-// checkOpen reports whether an answer is in progress. It closes the answer if the asker has left or the
+// checkOpen reports whether an assistant's answer is in progress. It closes the answer if the asker has left or the
 // assistant can no longer send messages.
 func checkOpen(tx *entity.Tx, question uint64) bool {
 	a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
-	if !ok {
+	if !ok || a.Writer != byAssistant {
 		return false
 	}
 	assistant, here := conversation.Member(tx, a.Assistant)
@@ -101,8 +105,9 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		return &pb.WriteAnswerResponse{Over: true}, nil
 	}
 	a := openAnswers.Edit(tx, pb.OpenAnswerKey{Seq: req.Question})
+	partial := partialOf(tx, req.Question, a)
 	ending := req.Ending
-	if a.Attempt != req.Attempt || a.Attempt == 0 {
+	if a.Attempt != req.Attempt || a.Attempt == 0 || req.Offset > partial.Length {
 		return &pb.WriteAnswerResponse{Over: true}, nil
 	}
 	if req.Care && !a.Care && conversation.Of(tx).Type != pb.Conversation_GROUP {
@@ -110,105 +115,64 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		openAnswers.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, proto.CloneOf(a))
 	}
 	if r := proto.CloneOf(req.Receipt); r != nil {
+		key := pb.AnswerReceiptKey{Seq: req.Question}
 		r.Asker = a.Asker
 		r.Authors = conversation.DedupAuthors(r.Authors)
-		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
+		r.ToolCalls = receipts.Edit(tx, key).ToolCalls
+		receipts.Put(tx, key, r)
 	}
-	if req.Text != "" && req.Offset == a.Length {
-		piece := entity.Truncate(req.Text, maxAnswerBytes-int(a.Bytes))
+	piece := ""
+	if req.Text != "" && req.Offset == partial.Length {
+		piece = entity.Truncate(req.Text, maxAnswerBytes-len(partial.Text))
 		if len(piece) < len(req.Text) && keepsText(ending) {
 			ending = pb.Generated_TOO_LARGE
 		}
-		last, _ := parts.Get(tx, pb.AnswerPartKey{Seq: req.Question, Offset: a.LastPart})
 		tx.AsAssistant(a.Assistant, func() {
-			if !mayWrite(tx, a, last.GetText()+piece) {
+			if !mayWrite(tx, a, partial.Text[max(0, len(partial.Text)-linkOverlap):]+piece) {
 				ending = pb.Generated_BLOCKED
 			} else if ending == pb.Generated_ENDING_UNSPECIFIED { // The final chunk needs no signal: the message follows.
-				tx.Signal(&pb.AnswerChunk{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
+				signalText(tx, req.Question, partial, piece, nil)
 			}
 		})
-		appendChunk(tx, req.Question, a, piece)
 	}
 	if ending != pb.Generated_ENDING_UNSPECIFIED {
-		end(tx, req.Question, ending)
+		end(tx, req.Question, ending, piece)
 	}
 	return &pb.WriteAnswerResponse{Over: ending != req.Ending}, nil
 }
 
-// appendChunk appends piece to the stored text, then updates and saves a. Partial text is kept in rows, not in the
-// consumer, so that a client can fetch a lost chunk, and Stop works even if the consumer has crashed.
-func appendChunk(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
-	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
-	last, _ := parts.Get(tx, key)
-	a.LastPart = store(tx, key, last.GetText()+piece, 0)
-	a.Length = a.Length + uint32(conversation.UTF16Units(piece))
-	a.Bytes = a.Bytes + uint32(len(piece))
-	a.GrownAt = tx.Now().UnixMilli()
-	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
-}
-
-// store splits text into AnswerPart rows starting at key, and returns the offset of the last row.
-func store(tx *entity.Tx, key pb.AnswerPartKey, text string, asker uint32) (last uint32) {
-	for last = key.Offset; text != ""; {
-		part := entity.Truncate(text, partBytes)
-		parts.Put(tx, key, &pb.AnswerPart{Text: part, Asker: asker})
-		last = key.Offset
-		text = text[len(part):]
-		key.Offset += uint32(conversation.UTF16Units(part))
-	}
-	return last
-}
-
-func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, error) {
-	me, err := conversation.RequireMember(tx)
-	if err != nil {
-		return nil, err
-	}
-	if a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question}); ok && a.Asker != me.Number && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
-		return nil, errCannotStopAnswer
-	}
-	if !checkOpen(tx, req.Question) {
-		return &pb.StopAnswerResponse{}, nil
-	}
-	return &pb.StopAnswerResponse{Seq: end(tx, req.Question, pb.Generated_STOPPED)}, nil
-}
-
 func abort(tx *entity.Tx, req *pb.AbortAnswerRequest) (*pb.AbortAnswerResponse, error) {
 	if checkOpen(tx, req.Question) {
-		end(tx, req.Question, pb.Generated_WITHDRAWN)
+		end(tx, req.Question, pb.Generated_WITHDRAWN, "")
 	}
 	return &pb.AbortAnswerResponse{}, nil
 }
 
-// retryStalled guarantees that every answer ends, even if the consumer crashes. It emits AnswerPending
+// checkAnswer guarantees that every answer ends, even if the consumer crashes. It emits AnswerPending
 // again for a stalled answer, and ends an overdue answer.
-func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledResponse, error) {
-	if !checkOpen(tx, req.Question) {
-		return &pb.RetryStalledResponse{}, nil
+func checkAnswer(tx *entity.Tx, question uint64) {
+	if !checkOpen(tx, question) {
+		return
 	}
-	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
-	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been set back.
-	grows := since(a.GrownAt) < retryInterval/2
-	overdue := since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
-	switch {
+	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
+	grows := since(tx, max(a.GrownAt, partialOf(tx, question, a).At)) < checkInterval/2
+	switch overdue := isOverdue(tx, a); {
 	case overdue && grows:
-		end(tx, req.Question, pb.Generated_TOO_LONG)
+		end(tx, question, pb.Generated_TOO_LONG, "")
 	case overdue || tx.Policy().Assistant(a.Assistant) == nil:
-		end(tx, req.Question, pb.Generated_FAILED)
+		end(tx, question, pb.Generated_FAILED, "")
 	case grows:
-		scheduleRetry(tx, req.Question)
+		scheduleCheck(tx, question, checkInterval)
 	default:
-		tx.EmitAnonymous(&pb.AnswerPending{Question: req.Question, Assistant: a.Assistant})
-		scheduleRetry(tx, req.Question)
+		tx.EmitAnonymous(&pb.AnswerPending{Question: question, Assistant: a.Assistant})
+		scheduleCheck(tx, question, checkInterval)
 	}
-	return &pb.RetryStalledResponse{}, nil
 }
 
 func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_FAILED }
 
-// end stores an open answer as a message and returns its seq. Call checkOpen first. A message must let its dialog
-// fit in a frame, so a longer answer keeps its AnswerPart rows.
-func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
+// end stores an open answer, followed by lastPiece, as a message and returns its seq. Call checkOpen first.
+func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending, lastPiece string) (seq uint64) {
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	asked := tx.Event(question)
 	whole := ""
@@ -216,7 +180,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 		ending = pb.Generated_WITHDRAWN // The answer could quote a disappearing question and outlive it.
 	}
 	if keepsText(ending) {
-		whole = textAt(tx, question)
+		whole = textAt(tx, question) + lastPiece
 	}
 	label := labelOf(tx, question, a.Assistant, ending)
 	shown := conversation.TruncateText(tx, whole)
@@ -242,22 +206,15 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 		seq = conversation.Send(tx, message)
 	})
 	if label.More {
-		store(tx, pb.AnswerPartKey{Seq: seq}, whole, a.Asker)
+		storeParts(tx, seq, whole, a.Asker)
 	}
 	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
+		r = proto.CloneOf(r)
+		settleCalls(r)
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)
 	}
 	closeAnswer(tx, question, seq)
 	return seq
-}
-
-// textAt concatenates the AnswerPart rows stored under seq.
-func textAt(v entity.Viewer, seq uint64) string {
-	var whole strings.Builder
-	for _, part := range parts.Scan(v, pb.AnswerPartBySeq(seq)) {
-		whole.WriteString(part.Text)
-	}
-	return whole.String()
 }
 
 // mayWrite reports whether both the assistant (the caller) and the asker have the rights to send text,
@@ -279,16 +236,7 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 		}
 	}
 	a := tx.Policy().Assistant(assistant)
-	id := tx.KeyedHash("generated", strconv.FormatUint(tx.Self().ID, 10), strconv.FormatUint(question, 10))
-	return &pb.Generated{Provider: a.GetProvider(), Model: a.GetModel(), Id: hex.EncodeToString(id[:8]), Ending: ending}
-}
-
-func closeAnswer(tx *entity.Tx, question, answer uint64) {
-	key := pb.OpenAnswerKey{Seq: question}
-	openAnswers.Delete(tx, key)
-	forget(tx, question)
-	tx.CancelTimer(key.AppendTo(nil), &pb.RetryStalledRequest{})
-	tx.EmitAnonymous(&pb.AnswerEnded{Question: question, Answer: answer})
+	return &pb.Generated{Provider: a.GetProvider(), Model: a.GetModel(), Id: generatedID(tx, question), Ending: ending}
 }
 
 // fallbackText returns the message for an answer that has no text. Clients that recognize the ending show

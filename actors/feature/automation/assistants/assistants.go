@@ -1,9 +1,11 @@
 // Package assistants lets users ask a language model in a direct conversation or a group. Steps
 // check permissions, select the model's context, store the streamed answer, and finish it exactly
-// once. The journal consumer in internal/service/assistants calls the model.
+// once. The journal consumer in internal/service/assistants calls the model. Server keys and bots stream
+// their messages in the same way.
 //
-// On the conversation, questions.go detects questions, answers.go stores answers, context.go builds
-// the context, and receipts.go reports its sources. On the user, grants.go stores access grants,
+// On the conversation, open_answers.go has what all streamed messages share, and streams.go and drafts.go
+// have those of server keys and bots. questions.go detects questions, answers.go writes their answers, context.go builds
+// the context, tools.go records tool calls, and receipts.go reports the sources. On the user, grants.go stores access grants,
 // and usage.go enforces quotas and records usage.
 package assistants
 
@@ -22,7 +24,7 @@ import (
 // Feature registers the Assistants service and its hooks.
 var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{
-		Name: "assistants", Events: []proto.Message{&pb.AnswerPending{}, &pb.AnswerEnded{}}, Concurrent: true,
+		Name: "assistants", Events: []proto.Message{&pb.AnswerPending{}, &pb.AnswerChanged{}, &pb.AnswerEnded{}}, Concurrent: true,
 	}),
 	entity.Query(list),
 
@@ -38,11 +40,19 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Query(ended),
 	entity.Command(begin),
 	entity.Command(write),
+	entity.Command(recordCall),
+	entity.Command(confirm),
 	entity.Command(stop),
 	entity.Command(abort),
 	entity.Command(retryStalled),
 	entity.Before(beforeForgetPerson),
 	entity.Command(forgetPage),
+
+	entity.Command(startStream),
+	entity.Command(writeStream),
+	entity.Command(finishStream),
+	entity.Command(keepStream),
+	entity.Command(sendDraft),
 
 	entity.Query(history),
 	entity.Query(read),

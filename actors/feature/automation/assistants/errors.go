@@ -16,6 +16,16 @@ var (
 		"only adults can share their location with an assistant")
 	errTooManyOpenAnswers = entity.DefineError(entity.TooLarge, "too_many_open_answers",
 		"the assistant is still answering earlier questions; wait, or stop one of the answers")
+	errStreamRequiresKey = entity.DefineError(entity.Denied, "stream_requires_key",
+		"only a server key that acts as a user can stream a message")
+	errStreamUnsupported = entity.DefineError(entity.Invalid, "stream_unsupported",
+		"messages can be streamed only in direct chats, groups, channels and their threads")
+	errStreamEnded = entity.DefineError(entity.Expired, "stream_ended",
+		"the stream was stopped, has timed out, or does not exist")
+	errLongAnswerNotEditable = entity.DefineError(entity.Invalid, "long_answer_not_editable",
+		"an answer that is too long for one message cannot be edited")
+	errToolCallNotWaiting = entity.DefineError(entity.Expired, "tool_call_not_waiting",
+		"this action is no longer waiting for your confirmation")
 	errAnswerNotFound = entity.DefineError(entity.NotFound, "answer_not_found",
 		"message {seq} is not an assistant's answer or a question that is being answered")
 )

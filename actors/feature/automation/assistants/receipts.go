@@ -53,20 +53,19 @@ func dependencies(r *pb.AnswerReceipt) []*pb.QuotedAuthor {
 }
 
 // depersonalize removes the fields that reveal whether the asker is a minor, or how other users' privacy
-// settings treat the asker.
+// settings treat the asker. It also removes the arguments of tool calls, which can repeat any source.
 func depersonalize(r *pb.AnswerReceipt) {
 	r.LeftOut = 0
+	for _, call := range r.ToolCalls {
+		call.Arguments = ""
+	}
 	r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_IS_MINOR })
 }
 
 // hideSources blanks every source that is neither cited by the answer nor written by the caller. Gaps in
 // the full list would reveal which members are minors or have blocked the asker.
 func hideSources(v *entity.View, seq uint64, r *pb.AnswerReceipt) {
-	text := textAt(v, seq)
-	if text == "" && !openAnswers.Has(v, pb.OpenAnswerKey{Seq: seq}) {
-		text = conversation.PlainText(v.Event(seq).Body.(*pb.MessageSent).Content)
-	}
-	cited := citations(text)
+	cited := citations(textAt(v, seq))
 	for i, s := range r.Sources {
 		if cited[i+1] {
 			continue

@@ -8,20 +8,11 @@ import (
 	"kith.example/actors/pb"
 )
 
-// check verifies that each open answer has its question and all of its text, and that no text or receipt has outlived its answer.
+// check verifies that each open answer has its question, and that no text or receipt has outlived its answer.
 func check(v *entity.View, report func(sentence string)) {
 	for key, a := range openAnswers.Scan(v, nil) {
-		if !conversation.MessageExists(v, key.Seq) {
+		if a.Writer == byAssistant && !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("an open answer refers to message %d, which does not exist", key.Seq))
-		}
-		var bytes, last uint32
-		for at, part := range parts.Scan(v, pb.AnswerPartBySeq(key.Seq)) {
-			bytes = bytes + uint32(len(part.Text))
-			last = at.Offset
-		}
-		if bytes != a.Bytes || last != a.LastPart {
-			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, but its row records %d and %d",
-				key.Seq, bytes, last, a.Bytes, a.LastPart))
 		}
 	}
 	var next pb.AnswerPartKey

@@ -14,6 +14,7 @@ func updateTypes() []string {
 		"edited_business_message", "deleted_business_messages", "guest_message", "message_reaction", "message_reaction_count",
 		"inline_query", "chosen_inline_result", "callback_query", "shipping_query", "pre_checkout_query", "purchased_paid_media",
 		"poll", "poll_answer", "my_chat_member", "chat_member", "chat_join_request", "chat_boost", "removed_chat_boost", "managed_bot",
+		"stopped_message_generation",
 	}
 }
 

@@ -36,6 +36,8 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.After(onReacted),
 	entity.After(onPollVoted),
 	entity.After(onPollClosed),
+	entity.After(onStreamChanged[*pb.AnswerPending]),
+	entity.After(onStreamChanged[*pb.AnswerEnded]),
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.Command(deleted),
@@ -240,6 +242,13 @@ func onReacted(tx *entity.Tx, change *pb.Reacted) error {
 		likes, _ := conversation.Likes(tx, change.Seq, nil)
 		updateComment(tx, change.Seq, func(c *pb.Comment) { c.Likes = likes })
 	}
+	if conversation.IsChatThread(tx) {
+		changed(tx, threads.Edit(tx))
+	}
+	return nil
+}
+
+func onStreamChanged[Event proto.Message](tx *entity.Tx, _ Event) error {
 	if conversation.IsChatThread(tx) {
 		changed(tx, threads.Edit(tx))
 	}
