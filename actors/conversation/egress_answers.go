@@ -20,6 +20,10 @@ const maxQuoted = 400
 // half of the lowest step_reads.
 const maxQuotedMessages = 1000
 
+// IsAnswer reports whether a message is an assistant's answer, or a copy of one. A message that an agent has sent is also
+// labeled as generated, but follows the rules for its author's own messages.
+func IsAnswer(sent *pb.MessageSent) bool { return sent.Generated != nil && !sent.Generated.Agent }
+
 // quotedAuthorsFunc returns the authors whose text the assistant answer at seq may quote.
 type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
 
@@ -72,7 +76,7 @@ func (o *EgressFilter) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.Quot
 }
 
 func (o *EgressFilter) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAuthor {
-	if authors, defined := entity.Defined[quotedAuthorsFunc](o.v, "assistants"); defined && sent.Generated != nil && !sent.Generated.Notice {
+	if authors, defined := entity.Defined[quotedAuthorsFunc](o.v, "assistants"); defined && IsAnswer(sent) && !sent.Generated.Notice {
 		return authors(o.v, seq)
 	}
 	return nil
@@ -82,7 +86,7 @@ func (o *EgressFilter) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAu
 // forwarded answers, which record neither the quoted authors nor the user who asked.
 func (o *EgressFilter) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 	if sent.Forwarded != nil {
-		return sent.Generated == nil || sent.Generated.Notice
+		return !IsAnswer(sent) || sent.Generated.Notice
 	}
 	return !slices.ContainsFunc(o.quotedBy(seq, sent), func(a *pb.QuotedAuthor) bool { return !o.Allows(a) })
 }

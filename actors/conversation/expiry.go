@@ -200,6 +200,7 @@ func replaceMessage(tx *entity.Tx, message *entity.Event, content *pb.Content, m
 		Content: content, EditedAt: editedAt, Edited: tx.Head().Seq + 1, // the seq of the event emitted below
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
 		Silent: sent.Silent, Markup: markup, ViaBot: sent.ViaBot, Imported: sent.Imported, System: sent.System, Push: push,
+		Generated: sent.Generated,
 	}
 	tx.Rewrite(message.Seq, sent)
 	edited := &pb.MessageEdited{Seq: message.Seq}

@@ -5,6 +5,9 @@
 // On the conversation, questions.go detects questions, answers.go stores answers, context.go builds
 // the context, and receipts.go reports its sources. On the user, grants.go stores access grants,
 // and usage.go enforces quotas and records usage.
+//
+// A user's own agents use the same grants, reads and usage records through internal/service/mcpserver. agents.go
+// connects them, and agent_calls.go checks and records their tool calls.
 package assistants
 
 import (
@@ -64,6 +67,21 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Command(forgetTexts),
 	entity.Query(listUsage),
 	entity.Command(audit),
+
+	entity.Command(connectAgent),
+	entity.Command(refreshAgent),
+	entity.Query(listAgents),
+	entity.Command(setAgentChats),
+	entity.Command(disconnectAgent),
+	entity.Query(checkAgentChat),
+	entity.After(onDialogLeft),
+	entity.After(onDeviceSignedOut),
+	entity.Before(beforeRecognizeDevice),
+	entity.Query(authenticateAgent),
+	entity.Query(agentAccess),
+	entity.Command(recordAgentCall),
+	entity.Command(agentSend),
+	entity.Command(recordAgentSent),
 
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }}

@@ -93,7 +93,7 @@ func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMe
 	for _, answer := range talked {
 		label := answer.sent.Generated
 		i := slices.IndexFunc(talked, func(s visibleMessage) bool { return s.Seq == answer.sent.ReplyTo })
-		if label == nil || label.Notice || i < 0 || talked[i].sent.EditedAt != 0 {
+		if !conversation.IsAnswer(answer.sent) || label.Notice || i < 0 || talked[i].sent.EditedAt != 0 {
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
@@ -122,6 +122,9 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	if req.Before > 0 {
 		below = v.FirstSince(req.Before)
 	}
+	if req.BeforeSeq > 0 {
+		below = min(below, req.BeforeSeq)
+	}
 	switch {
 	case visits:
 		addPassages(v, nil, req, public(v, req.Seqs), resp)
@@ -135,16 +138,28 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 		resp.Cost = uint32(looked + addPassages(v, me, req, found, resp))
 	default:
 		most := max(defaultScanned, budgetOf(req).messages)
-		found, looked := latest(v, below, req.Since, most)
+		found, looked, next := latestAfter(v, readThrough(v, me, req), below, req.Since, most)
 		resp.Partial = looked > most
-		resp.Discussed = hasComments(v, below)
+		resp.NextBeforeSeq = next
+		resp.Discussed = !req.Unread && hasComments(v, below)
 		addPassages(v, me, req, found, resp)
+	}
+	if req.BeforeSeq == 0 {
+		resp.NextBeforeSeq = 0
 	}
 	slices.Reverse(resp.Passages)
 	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // Former members must not see a newer name.
 		resp.Name = conversation.Of(v).Name
 	}
 	return resp, nil
+}
+
+// readThrough returns the seq of the last message that req skips as read, or 0.
+func readThrough(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest) uint64 {
+	if !req.Unread {
+		return 0
+	}
+	return conversation.ReadPosition(v, me).Seq
 }
 
 // replyBudget is the remaining capacity of a response.
@@ -179,6 +194,7 @@ func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, fou
 		p := &pb.Passage{Seq: s.Seq, At: s.At, From: egress.Author(s.Event), Own: s.By == v.Caller().User, Text: passageText(egress, s)}
 		if !room.take(p.Text) {
 			resp.Partial = true
+			resp.NextBeforeSeq = s.Seq + 1
 			break
 		}
 		p.Authors = egress.Authors(s.Event, s.sent)
@@ -280,6 +296,7 @@ func readThread(v *entity.View, req *pb.ReadPassagesRequest, thread uint64) *pb.
 	one := proto.CloneOf(req)
 	one.ConversationId = thread
 	one.Comments = false
+	one.BeforeSeq = 0
 	return entity.AskOptional[*pb.ReadPassagesResponse](v, one)
 }
 
@@ -287,7 +304,7 @@ func readThread(v *entity.View, req *pb.ReadPassagesRequest, thread uint64) *pb.
 // hold. The grant may have expired, or may belong to another user to whom the quoted authors gave more
 // access.
 func lacksGrant(v *entity.View, me *pb.Member, s visibleMessage, held []uint64) bool {
-	if s.sent.Generated == nil {
+	if !conversation.IsAnswer(s.sent) {
 		return false
 	}
 	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: s.Seq})
@@ -301,10 +318,17 @@ func lacksGrant(v *entity.View, me *pb.Member, s visibleMessage, held []uint64) 
 // and times no earlier than since. looked is the number of messages scanned; it is greater than most if
 // the scan was cut short.
 func latest(v *entity.View, below uint64, since int64, most int) (found []visibleMessage, looked int) {
+	found, looked, _ = latestAfter(v, 0, below, since, most)
+	return found, looked
+}
+
+// latestAfter is like latest for the seqs greater than after. If the scan was cut short, next is the value of below that
+// continues it.
+func latestAfter(v *entity.View, after, below uint64, since int64, most int) (found []visibleMessage, looked int, next uint64) {
 	scope := v.ReadScope(v.Caller())
 	recent := func(yield func(*entity.Event) bool) {
 		for e := range conversation.ScanIntervals(v, scope, below) {
-			if e.At < since || !yield(e) {
+			if e.At < since || e.Seq <= after || !yield(e) {
 				return
 			}
 		}
@@ -313,11 +337,11 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []visibl
 	for e := range recent {
 		looked++
 		if looked > most {
-			break
+			return found, looked, e.Seq + 1
 		}
 		found = appendVisible(found, v.Visible(e, scope))
 	}
-	return found, looked
+	return found, looked, 0
 }
 
 // chosen returns the messages at seqs that the caller can read, newest first.

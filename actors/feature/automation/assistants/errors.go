@@ -19,3 +19,31 @@ var (
 	errAnswerNotFound = entity.DefineError(entity.NotFound, "answer_not_found",
 		"message {seq} is not an assistant's answer or a question that is being answered")
 )
+
+// Errors about agents.
+var (
+	// ErrAgentsUnavailable means that the tenant does not offer agents.
+	ErrAgentsUnavailable = entity.DefineError(entity.NotFound, "agents_unavailable",
+		"this server does not allow connecting agents")
+	// ErrAgentNotConnected means that the agent is unknown, or that its user must approve it again.
+	ErrAgentNotConnected = entity.DefineError(entity.NotFound, "agent_not_connected",
+		"this agent is not connected; connect it again")
+	// ErrAgentChatNotGranted means that the agent has no valid grant for a chat.
+	ErrAgentChatNotGranted = entity.DefineError(entity.Denied, "agent_chat_not_granted",
+		"the agent has no access to this chat")
+
+	errAgentConsentRequired = entity.DefineError(entity.Denied, "agent_consent_required",
+		"agree to share your chats with agents first")
+	errAgentsAdultsOnly = entity.DefineError(entity.Denied, "agents_adults_only",
+		"only adults can connect agents")
+	errAgentDeviceUntrusted = entity.DefineError(entity.Denied, "agent_device_untrusted",
+		"this device signed in recently; use another device to give an agent access")
+	errTooManyAgents = entity.DefineError(entity.TooLarge, "too_many_agents",
+		"you can connect at most {limit} agents; disconnect one first")
+	errTooManyAgentChats = entity.DefineError(entity.TooLarge, "too_many_agent_chats",
+		"an agent can have access to at most {limit} chats")
+	errAgentReadOnly = entity.DefineError(entity.Denied, "agent_read_only",
+		"the agent is not allowed to send messages")
+	errAgentQuotaExceeded = entity.DefineError(entity.TooLarge, "agent_quota_exceeded",
+		"your agents can make at most {limit} tool calls a day; try again later")
+)

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxGrants limits a user's grants, because every question reads all of them.
+	// maxGrants limits a user's grants to assistants, because every question reads all of them.
 	maxGrants = 20
 	// maxChosen limits the messages in one grant to a page of search results.
 	maxChosen = 50
@@ -142,11 +142,10 @@ func covers(g, old *pb.Grant) bool {
 		slices.EqualFunc(g.Messages, old.Messages, func(a, b *pb.AnswerSource) bool { return a.ConversationId == b.ConversationId && a.Seq == b.Seq })
 }
 
-// validGrants returns the unexpired grants, newest first. It skips grants that expire more than maxGrant
-// from now, which only a wrong clock can produce.
+// validGrants returns the unexpired grants to assistants, newest first.
 func validGrants(v entity.Viewer) (all []*pb.Grant) {
-	for _, g := range grants.Scan(v, nil) {
-		if left := time.UnixMilli(g.Until).Sub(v.Now()); left > 0 && left <= maxGrant {
+	for _, g := range grants.ScanRange(v, pb.GrantKey{}, pb.GrantKey{Number: firstAgentGrant}) {
+		if isUnexpired(v, g.Until) {
 			all = append(all, g)
 		}
 	}
@@ -154,9 +153,17 @@ func validGrants(v entity.Viewer) (all []*pb.Grant) {
 	return all
 }
 
-// clockWasAhead deletes all grants after the clock is set back. Grants created under the wrong clock would
-// last too long, and cannot be distinguished from the rest.
+// isUnexpired reports whether until, in Unix milliseconds, is in the future. It rejects a time more than maxGrant from now,
+// which only a wrong clock can produce.
+func isUnexpired(v entity.Viewer, until int64) bool {
+	left := time.UnixMilli(until).Sub(v.Now())
+	return left > 0 && left <= maxGrant
+}
+
+// clockWasAhead deletes all grants and agents after the clock is set back. Grants created under the wrong clock
+// would last too long, and cannot be distinguished from the rest.
 func clockWasAhead(tx *entity.Tx) {
+	disconnect(tx, everyAgent)
 	if grants.Any(tx, nil) {
 		grants.DeleteAll(tx, nil)
 		tx.EmitAnonymous(&pb.GrantsChanged{})
@@ -217,8 +224,10 @@ func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	case improvePurpose.Name:
 		useTexts.DeleteAll(tx, nil)
 		kept.DeleteAll(tx, nil)
+	case agentPurpose.Name:
+		disconnect(tx, everyAgent)
 	case askPurpose.Name:
-		grants.DeleteAll(tx, nil)
+		grants.DeleteRange(tx, pb.GrantKey{}, pb.GrantKey{Number: firstAgentGrant})
 		abortAnswers(tx, func(*pb.OpenQuestion) bool { return true })
 		tx.Emit(&pb.GrantsChanged{})
 	}

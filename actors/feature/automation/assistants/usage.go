@@ -1,6 +1,7 @@
 package assistants
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -24,6 +25,8 @@ const (
 	// A user can provoke a failure, so at most maxRefunds of the day's last refundWindow questions are refunded.
 	maxRefunds   = 10
 	refundWindow = 100
+	// maxUsesScanned limits a scan that skips the records of other assistants or agents. It is half of the lowest step_reads.
+	maxUsesScanned = 1000
 )
 
 var (
@@ -130,14 +133,10 @@ func forTools(g *pb.Grant, req *pb.AdmitQuestionRequest) bool {
 	return req.WithTools && !g.Once && (g.Scope == pb.Grant_CONVERSATION || g.Scope == pb.Grant_MESSAGES)
 }
 
-// record charges a question to the quota and creates its usage record. It returns the record's number: the
-// current Unix millisecond, incremented until it is unique.
+// record charges a question to the quota and creates its usage record. It returns the record's number.
 func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, granted []*pb.Grant) uint64 {
 	now := tx.Now()
-	number := uint64(now.UnixMilli())
-	for uses.Has(tx, useKey(number)) {
-		number++
-	}
+	number := nextUseNumber(tx)
 	count := questionCounts.Edit(tx)
 	count.CountsUntil = dailyQuota(tx).Use(now, count.CountsUntil)
 	questionCounts.Put(tx, count)
@@ -155,6 +154,15 @@ func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, gr
 		kept.Put(tx, keptKey(q), &pb.KeptQuestion{Use: number, At: use.At})
 	}
 	openQuestions.Put(tx, pb.OpenQuestionKey{Number: number}, q)
+	return number
+}
+
+// nextUseNumber returns the number of a new usage record: the current Unix millisecond, incremented until it is unique.
+func nextUseNumber(tx *entity.Tx) uint64 {
+	number := uint64(tx.Now().UnixMilli())
+	for uses.Has(tx, useKey(number)) {
+		number++
+	}
 	return number
 }
 
@@ -213,9 +221,13 @@ func isServerFailure(ending pb.Generated_Ending) bool {
 func recentFailures(v entity.Viewer) (failures int) {
 	since := v.Now().Add(-day).UnixMilli()
 	read := 0
+	questions := 0
 	for _, use := range uses.ScanBefore(v, pb.AssistantUseKey{Hour: math.MaxUint32}) {
 		read++
-		if read > refundWindow || use.At < since {
+		if use.AgentTool == "" {
+			questions++
+		}
+		if read > maxUsesScanned || questions > refundWindow || use.At < since {
 			break
 		}
 		if isServerFailure(use.Ending) {
@@ -287,7 +299,7 @@ func listUsage(v *entity.View, req *pb.ListUsageRequest) (*pb.ListUsageResponse,
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	return pageOfUses(v, req.Cursor, req.Limit)
+	return pageOfUses(v, req.Assistant, req.Cursor, req.Limit)
 }
 
 func audit(tx *entity.Tx, req *pb.AuditUsageRequest) (*pb.ListUsageResponse, error) {
@@ -295,10 +307,11 @@ func audit(tx *entity.Tx, req *pb.AuditUsageRequest) (*pb.ListUsageResponse, err
 		return nil, err
 	}
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_QUESTIONS_AUDITED, At: tx.Now().Truncate(time.Hour).UnixMilli()})
-	return pageOfUses(tx, req.Cursor, req.Limit)
+	return pageOfUses(tx, "", req.Cursor, req.Limit)
 }
 
-func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsageResponse, error) {
+// pageOfUses returns the records of one assistant or agent, or of all if assistant is empty.
+func pageOfUses(v entity.Viewer, assistant, cursor string, limit uint32) (*pb.ListUsageResponse, error) {
 	last, items, err := entity.ParsePage(v, cursor, limit)
 	if err != nil {
 		return nil, err
@@ -308,12 +321,23 @@ func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsageResp
 		before = useKey(last)
 	}
 	resp := &pb.ListUsageResponse{}
+	skipped := 0
+	stoppedAt := ""
 	resp.Uses, resp.Cursor = entity.TakePage(func(yield func(pb.AssistantUseKey, *pb.UseItem) bool) {
 		for key, use := range uses.ScanBefore(v, before) {
+			if assistant != "" && use.Assistant != assistant {
+				skipped++
+				if skipped == maxUsesScanned {
+					stoppedAt = entity.Cursor(key.Number)
+					return
+				}
+				continue
+			}
 			if texts, _ := useTexts.Get(v, pb.UseTextsKey(key)); !yield(key, &pb.UseItem{Use: use, Texts: texts}) {
 				return
 			}
 		}
 	}, items, func(key pb.AssistantUseKey) uint64 { return key.Number })
+	resp.Cursor = cmp.Or(resp.Cursor, stoppedAt)
 	return resp, nil
 }

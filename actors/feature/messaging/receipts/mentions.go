@@ -69,7 +69,7 @@ func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Membe
 // replied-to message.
 func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
 	ids := conversation.MentionedUsers(sent)
-	if sent.ReplyTo == 0 || sent.Generated != nil || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.MessageExists(tx, sent.ReplyTo) {
+	if sent.ReplyTo == 0 || conversation.IsAnswer(sent) || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.MessageExists(tx, sent.ReplyTo) {
 		return ids
 	}
 	if author := tx.Event(sent.ReplyTo).By; author != "" && !entity.IsAutomated(author) && !slices.Contains(ids, author) {

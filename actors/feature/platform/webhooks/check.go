@@ -84,11 +84,11 @@ func checkCommand(tx *entity.Tx, method string, req proto.Message, hasSharedText
 }
 
 // needsCheck reports whether e is a message that a user has written. Forwarded messages have their own check, and
-// generated ones were moderated before they were streamed.
+// assistants' answers were moderated before they were streamed.
 func needsCheck(tx *entity.Tx, e *entity.Event) bool {
 	switch body := e.Body.(type) {
 	case *pb.MessageSent:
-		return !e.Imported && body.Forwarded == nil && body.Generated == nil && body.Content.GetCall() == nil &&
+		return !e.Imported && body.Forwarded == nil && !conversation.IsAnswer(body) && body.Content.GetCall() == nil &&
 			conversation.Of(tx).GetType() != pb.Conversation_SERVICE
 	case *pb.MessageEdited, *pb.RoomMessage:
 		return !e.Imported
