@@ -7,6 +7,9 @@
 // have those of server keys and bots. questions.go detects questions, answers.go writes their answers, context.go builds
 // the context, tools.go records tool calls, and receipts.go reports the sources. On the user, grants.go stores access grants,
 // and usage.go enforces quotas and records usage.
+//
+// A user's own agents use the same grants, reads and usage records through internal/service/mcpserver. agents.go
+// connects them, and agent_calls.go checks and records their tool calls.
 package assistants
 
 import (
@@ -74,6 +77,21 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Command(forgetTexts),
 	entity.Query(listUsage),
 	entity.Command(audit),
+
+	entity.Command(connectAgent),
+	entity.Command(refreshAgent),
+	entity.Query(listAgents),
+	entity.Command(setAgentChats),
+	entity.Command(disconnectAgent),
+	entity.Query(checkAgentChat),
+	entity.After(onDialogLeft),
+	entity.After(onDeviceSignedOut),
+	entity.Before(beforeRecognizeDevice),
+	entity.Query(authenticateAgent),
+	entity.Query(agentAccess),
+	entity.Command(recordAgentCall),
+	entity.Command(agentSend),
+	entity.Command(recordAgentSent),
 
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }}
