@@ -21,6 +21,120 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// A Writer is the source of a streamed message.
+type OpenAnswerItem_Writer int32
+
+const (
+	OpenAnswerItem_WRITER_UNSPECIFIED OpenAnswerItem_Writer = 0 // An assistant. The text is Markdown.
+	OpenAnswerItem_SERVER_KEY         OpenAnswerItem_Writer = 1 // The Streams service. The text is Markdown.
+	OpenAnswerItem_BOT                OpenAnswerItem_Writer = 2 // A bot's draft, with `entities`. It ends without a message, and the bot sends its own.
+)
+
+// Enum value maps for OpenAnswerItem_Writer.
+var (
+	OpenAnswerItem_Writer_name = map[int32]string{
+		0: "WRITER_UNSPECIFIED",
+		1: "SERVER_KEY",
+		2: "BOT",
+	}
+	OpenAnswerItem_Writer_value = map[string]int32{
+		"WRITER_UNSPECIFIED": 0,
+		"SERVER_KEY":         1,
+		"BOT":                2,
+	}
+)
+
+func (x OpenAnswerItem_Writer) Enum() *OpenAnswerItem_Writer {
+	p := new(OpenAnswerItem_Writer)
+	*p = x
+	return p
+}
+
+func (x OpenAnswerItem_Writer) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OpenAnswerItem_Writer) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[0].Descriptor()
+}
+
+func (OpenAnswerItem_Writer) Type() protoreflect.EnumType {
+	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[0]
+}
+
+func (x OpenAnswerItem_Writer) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OpenAnswerItem_Writer.Descriptor instead.
+func (OpenAnswerItem_Writer) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{5, 0}
+}
+
+type ToolCall_State int32
+
+const (
+	ToolCall_STATE_UNSPECIFIED ToolCall_State = 0
+	ToolCall_WAITING           ToolCall_State = 1 // The tool is not read-only, so the asker has 5 minutes to call Assistants.Confirm.
+	ToolCall_RUNNING           ToolCall_State = 2
+	ToolCall_DONE              ToolCall_State = 3
+	ToolCall_FAILED            ToolCall_State = 4 // The tool reported an error.
+	ToolCall_DECLINED          ToolCall_State = 5 // The asker declined the call. Nothing was sent.
+	ToolCall_EXPIRED           ToolCall_State = 6 // The asker did not decide in time, or before the answer ended. Nothing was sent.
+	ToolCall_INTERRUPTED       ToolCall_State = 7 // No usable result arrived. The tool may have run.
+)
+
+// Enum value maps for ToolCall_State.
+var (
+	ToolCall_State_name = map[int32]string{
+		0: "STATE_UNSPECIFIED",
+		1: "WAITING",
+		2: "RUNNING",
+		3: "DONE",
+		4: "FAILED",
+		5: "DECLINED",
+		6: "EXPIRED",
+		7: "INTERRUPTED",
+	}
+	ToolCall_State_value = map[string]int32{
+		"STATE_UNSPECIFIED": 0,
+		"WAITING":           1,
+		"RUNNING":           2,
+		"DONE":              3,
+		"FAILED":            4,
+		"DECLINED":          5,
+		"EXPIRED":           6,
+		"INTERRUPTED":       7,
+	}
+)
+
+func (x ToolCall_State) Enum() *ToolCall_State {
+	p := new(ToolCall_State)
+	*p = x
+	return p
+}
+
+func (x ToolCall_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ToolCall_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[1].Descriptor()
+}
+
+func (ToolCall_State) Type() protoreflect.EnumType {
+	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[1]
+}
+
+func (x ToolCall_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ToolCall_State.Descriptor instead.
+func (ToolCall_State) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{13, 0}
+}
+
 type Grant_Scope int32
 
 const (
@@ -63,11 +177,11 @@ func (x Grant_Scope) String() string {
 }
 
 func (Grant_Scope) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[2].Descriptor()
 }
 
 func (Grant_Scope) Type() protoreflect.EnumType {
-	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[0]
+	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[2]
 }
 
 func (x Grant_Scope) Number() protoreflect.EnumNumber {
@@ -76,7 +190,7 @@ func (x Grant_Scope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Grant_Scope.Descriptor instead.
 func (Grant_Scope) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{15, 0}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{19, 0}
 }
 
 // A Field is a category of data that was sent to the model.
@@ -92,6 +206,7 @@ const (
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
 	AnswerReceipt_RECOMMENDATIONS   AnswerReceipt_Field = 7
 	AnswerReceipt_IS_MINOR          AnswerReceipt_Field = 8 // The fact that the asker is a minor. Visible only to the asker.
+	AnswerReceipt_TOOL_RESULTS      AnswerReceipt_Field = 9
 )
 
 // Enum value maps for AnswerReceipt_Field.
@@ -106,6 +221,7 @@ var (
 		6: "AREA",
 		7: "RECOMMENDATIONS",
 		8: "IS_MINOR",
+		9: "TOOL_RESULTS",
 	}
 	AnswerReceipt_Field_value = map[string]int32{
 		"FIELD_UNSPECIFIED": 0,
@@ -117,6 +233,7 @@ var (
 		"AREA":              6,
 		"RECOMMENDATIONS":   7,
 		"IS_MINOR":          8,
+		"TOOL_RESULTS":      9,
 	}
 )
 
@@ -131,11 +248,11 @@ func (x AnswerReceipt_Field) String() string {
 }
 
 func (AnswerReceipt_Field) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[3].Descriptor()
 }
 
 func (AnswerReceipt_Field) Type() protoreflect.EnumType {
-	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[1]
+	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[3]
 }
 
 func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
@@ -144,7 +261,7 @@ func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AnswerReceipt_Field.Descriptor instead.
 func (AnswerReceipt_Field) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{25, 0}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type ListAssistantsRequest struct {
@@ -449,13 +566,18 @@ func (x *OpenAnswersResponse) GetAnswers() []*OpenAnswerItem {
 
 type OpenAnswerItem struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
-	Question  uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // The seq of the question.
-	Assistant string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
-	// The asker's user ID. Empty if the caller cannot read the question.
+	Question  uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // Identifies the answer. See AnswerPending.
+	Assistant string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID. Empty for other writers.
+	// The asker's user ID. Empty if there is none, or if the caller cannot read the question.
 	Asker string `protobuf:"bytes,3,opt,name=asker,proto3" json:"asker,omitempty"`
-	// The current attempt, from 1 to 3. Zero if generation has not started.
-	Attempt       uint32 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Length        uint32 `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"` // The length of the text so far, in UTF-16 code units.
+	// The current attempt, from 1. Zero if generation has not started.
+	Attempt       uint32                `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Length        uint32                `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"` // The length of the text so far, in UTF-16 code units.
+	Writer        OpenAnswerItem_Writer `protobuf:"varint,6,opt,name=writer,proto3,enum=kith.v1.OpenAnswerItem_Writer" json:"writer,omitempty"`
+	Author        string                `protobuf:"bytes,7,opt,name=author,proto3" json:"author,omitempty"`                   // The user ID of any kind of writer. Empty in a channel without signatures.
+	ReplyTo       uint64                `protobuf:"varint,8,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"` // The seq of the message that is being answered, or zero.
+	CanStop       bool                  `protobuf:"varint,9,opt,name=can_stop,json=canStop,proto3" json:"can_stop,omitempty"` // Whether the caller may call Stop.
+	ToolCalls     []*ToolCall           `protobuf:"bytes,10,rep,name=tool_calls,json=toolCalls,proto3" json:"tool_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -525,6 +647,41 @@ func (x *OpenAnswerItem) GetLength() uint32 {
 	return 0
 }
 
+func (x *OpenAnswerItem) GetWriter() OpenAnswerItem_Writer {
+	if x != nil {
+		return x.Writer
+	}
+	return OpenAnswerItem_WRITER_UNSPECIFIED
+}
+
+func (x *OpenAnswerItem) GetAuthor() string {
+	if x != nil {
+		return x.Author
+	}
+	return ""
+}
+
+func (x *OpenAnswerItem) GetReplyTo() uint64 {
+	if x != nil {
+		return x.ReplyTo
+	}
+	return 0
+}
+
+func (x *OpenAnswerItem) GetCanStop() bool {
+	if x != nil {
+		return x.CanStop
+	}
+	return false
+}
+
+func (x *OpenAnswerItem) GetToolCalls() []*ToolCall {
+	if x != nil {
+		return x.ToolCalls
+	}
+	return nil
+}
+
 type AnswerTextRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -590,7 +747,8 @@ type AnswerTextResponse struct {
 	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // The current attempt, or zero if the answer has ended.
 	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`   // The offset of `text` in UTF-16 code units. It may be less than the requested offset.
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	More          bool                   `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"` // If true, call again with the offset at which `text` ends.
+	More          bool                   `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`        // If true, call again with the offset at which `text` ends.
+	Entities      []*TextEntity          `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"` // For a bot's draft, the formatting of the whole text.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -651,6 +809,13 @@ func (x *AnswerTextResponse) GetMore() bool {
 		return x.More
 	}
 	return false
+}
+
+func (x *AnswerTextResponse) GetEntities() []*TextEntity {
+	if x != nil {
+		return x.Entities
+	}
+	return nil
 }
 
 type AnswerReceiptRequest struct {
@@ -768,7 +933,7 @@ func (x *StopAnswerRequest) GetEpoch() string {
 
 type StopAnswerResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of an assistant's answer. Zero if it had already ended, and for other writers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -810,19 +975,228 @@ func (x *StopAnswerResponse) GetSeq() uint64 {
 	return 0
 }
 
-// AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
-// every 10 seconds while no text arrives.
-type AnswerPending struct {
+type ConfirmToolCallRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	// The seq of the question.
+	Question      uint64 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	Call          uint32 `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`    // The `number` of the ToolCall.
+	Allow         bool   `protobuf:"varint,4,opt,name=allow,proto3" json:"allow,omitempty"`  // If false, the tool is not called, and the model is told so.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"` // As in SendRequest.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmToolCallRequest) Reset() {
+	*x = ConfirmToolCallRequest{}
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmToolCallRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmToolCallRequest) ProtoMessage() {}
+
+func (x *ConfirmToolCallRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmToolCallRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmToolCallRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ConfirmToolCallRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ConfirmToolCallRequest) GetQuestion() uint64 {
+	if x != nil {
+		return x.Question
+	}
+	return 0
+}
+
+func (x *ConfirmToolCallRequest) GetCall() uint32 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *ConfirmToolCallRequest) GetAllow() bool {
+	if x != nil {
+		return x.Allow
+	}
+	return false
+}
+
+func (x *ConfirmToolCallRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
+type ConfirmToolCallResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // The seq of the question.
-	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmToolCallResponse) Reset() {
+	*x = ConfirmToolCallResponse{}
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmToolCallResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmToolCallResponse) ProtoMessage() {}
+
+func (x *ConfirmToolCallResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmToolCallResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmToolCallResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{12}
+}
+
+// A ToolCall is an assistant's call to a tool on one of the tenant's MCP servers. The server receives the arguments, the
+// asker's user ID, and the conversation's ID, external ID and custom type.
+type ToolCall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`                     // The position among the answer's calls, from 1.
+	Recipient     string                 `protobuf:"bytes,2,opt,name=recipient,proto3" json:"recipient,omitempty"`                // The name of the MCP server in the list of data processors.
+	Tool          string                 `protobuf:"bytes,3,opt,name=tool,proto3" json:"tool,omitempty"`                          // The tool's name.
+	Title         string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"`                        // The tool's name for display.
+	Arguments     string                 `protobuf:"bytes,5,opt,name=arguments,proto3" json:"arguments,omitempty"`                // A JSON object, exactly as it is sent. Only the asker sees it.
+	ReadOnly      bool                   `protobuf:"varint,6,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"` // Whether the MCP server declares that the tool changes nothing.
+	State         ToolCall_State         `protobuf:"varint,7,opt,name=state,proto3,enum=kith.v1.ToolCall_State" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ToolCall) Reset() {
+	*x = ToolCall{}
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ToolCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ToolCall) ProtoMessage() {}
+
+func (x *ToolCall) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ToolCall.ProtoReflect.Descriptor instead.
+func (*ToolCall) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ToolCall) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *ToolCall) GetRecipient() string {
+	if x != nil {
+		return x.Recipient
+	}
+	return ""
+}
+
+func (x *ToolCall) GetTool() string {
+	if x != nil {
+		return x.Tool
+	}
+	return ""
+}
+
+func (x *ToolCall) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *ToolCall) GetArguments() string {
+	if x != nil {
+		return x.Arguments
+	}
+	return ""
+}
+
+func (x *ToolCall) GetReadOnly() bool {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return false
+}
+
+func (x *ToolCall) GetState() ToolCall_State {
+	if x != nil {
+		return x.State
+	}
+	return ToolCall_STATE_UNSPECIFIED
+}
+
+// AnswerPending is sent to a conversation's members when a message starts to stream: an assistant is asked a question,
+// a server key calls Streams.Start, or a bot sends a draft. Assistants.OpenAnswers has the details. For an assistant, the
+// event is repeated every 10 seconds while no text arrives.
+type AnswerPending struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the answer. For an assistant it is the seq of the question, and otherwise the seq of this event.
+	Question      uint64 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
+	Assistant     string `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID. Empty for other writers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerPending) Reset() {
 	*x = AnswerPending{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -834,7 +1208,7 @@ func (x *AnswerPending) String() string {
 func (*AnswerPending) ProtoMessage() {}
 
 func (x *AnswerPending) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -847,7 +1221,7 @@ func (x *AnswerPending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPending.ProtoReflect.Descriptor instead.
 func (*AnswerPending) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AnswerPending) GetQuestion() uint64 {
@@ -865,21 +1239,23 @@ func (x *AnswerPending) GetAssistant() string {
 }
 
 // AnswerChunk streams the next piece of an answer to the conversation's members. If `attempt` has
-// increased, generation restarted after a failure, so discard the text received so far. If `offset` is
-// past the end of your text, a chunk was lost; call Assistants.Text to fill the gap.
+// increased, generation restarted or the text was rewritten, so discard the text received so far. If `offset` is
+// past the end of your text, a chunk was lost; call Assistants.Text to fill the gap. In a thread, chunks have no text,
+// so every chunk is such a gap.
 type AnswerChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Offset        uint32                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // The position of `text` in the answer, in UTF-16 code units.
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	Entities      []*TextEntity          `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"` // For a bot's draft, if `text` is not empty: the formatting of the whole text.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerChunk) Reset() {
 	*x = AnswerChunk{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +1267,7 @@ func (x *AnswerChunk) String() string {
 func (*AnswerChunk) ProtoMessage() {}
 
 func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +1280,7 @@ func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerChunk.ProtoReflect.Descriptor instead.
 func (*AnswerChunk) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AnswerChunk) GetQuestion() uint64 {
@@ -935,19 +1311,74 @@ func (x *AnswerChunk) GetText() string {
 	return ""
 }
 
+func (x *AnswerChunk) GetEntities() []*TextEntity {
+	if x != nil {
+		return x.Entities
+	}
+	return nil
+}
+
+// AnswerChanged is sent to the conversation's members when the tool calls of an answer in progress change. Call
+// Assistants.OpenAnswers again.
+type AnswerChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerChanged) Reset() {
+	*x = AnswerChanged{}
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerChanged) ProtoMessage() {}
+
+func (x *AnswerChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerChanged.ProtoReflect.Descriptor instead.
+func (*AnswerChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *AnswerChanged) GetQuestion() uint64 {
+	if x != nil {
+		return x.Question
+	}
+	return 0
+}
+
 // AnswerEnded is sent to the conversation's members when an answer stops streaming. Discard the streamed
 // text and show the answer's message instead.
 type AnswerEnded struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
-	Answer        uint64                 `protobuf:"varint,2,opt,name=answer,proto3" json:"answer,omitempty"` // The seq of the answer. Zero if the question was deleted, or the asker or assistant left.
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Question uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
+	// The seq of the message. Zero if there is none, for example because the question was deleted, or the asker or the
+	// writer left.
+	Answer        uint64 `protobuf:"varint,2,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerEnded) Reset() {
 	*x = AnswerEnded{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -959,7 +1390,7 @@ func (x *AnswerEnded) String() string {
 func (*AnswerEnded) ProtoMessage() {}
 
 func (x *AnswerEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -972,7 +1403,7 @@ func (x *AnswerEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEnded.ProtoReflect.Descriptor instead.
 func (*AnswerEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AnswerEnded) GetQuestion() uint64 {
@@ -998,7 +1429,7 @@ type GrantsChanged struct {
 
 func (x *GrantsChanged) Reset() {
 	*x = GrantsChanged{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1441,7 @@ func (x *GrantsChanged) String() string {
 func (*GrantsChanged) ProtoMessage() {}
 
 func (x *GrantsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,14 +1454,14 @@ func (x *GrantsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantsChanged.ProtoReflect.Descriptor instead.
 func (*GrantsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{18}
 }
 
-// A Grant allows an assistant to read certain data when it answers the user.
+// A Grant allows an assistant to read certain data when it answers the user, or an agent to use a chat.
 type Grant struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Id             uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Assistant      string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
+	Assistant      string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID, or the agent's ID.
 	Scope          Grant_Scope            `protobuf:"varint,3,opt,name=scope,proto3,enum=kith.v1.Grant_Scope" json:"scope,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,4,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Since          int64                  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`   // The inclusive start of the time range, in Unix milliseconds.
@@ -1040,13 +1471,14 @@ type Grant struct {
 	Longitude      float64                `protobuf:"fixed64,9,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	Until          int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"` // When the grant expires, in Unix milliseconds.
 	Once           bool                   `protobuf:"varint,11,opt,name=once,proto3" json:"once,omitempty"`   // Whether the grant applies only to the next question.
+	Write          bool                   `protobuf:"varint,12,opt,name=write,proto3" json:"write,omitempty"` // Whether an agent may also send messages to the conversation.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1490,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1503,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Grant) GetId() uint64 {
@@ -1151,6 +1583,13 @@ func (x *Grant) GetOnce() bool {
 	return false
 }
 
+func (x *Grant) GetWrite() bool {
+	if x != nil {
+		return x.Write
+	}
+	return false
+}
+
 // An AnswerSource identifies a message that an assistant has read or may read.
 type AnswerSource struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1164,7 +1603,7 @@ type AnswerSource struct {
 
 func (x *AnswerSource) Reset() {
 	*x = AnswerSource{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1615,7 @@ func (x *AnswerSource) String() string {
 func (*AnswerSource) ProtoMessage() {}
 
 func (x *AnswerSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1628,7 @@ func (x *AnswerSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSource.ProtoReflect.Descriptor instead.
 func (*AnswerSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AnswerSource) GetConversationId() uint64 {
@@ -1229,7 +1668,7 @@ type CheckGrantRequest struct {
 
 func (x *CheckGrantRequest) Reset() {
 	*x = CheckGrantRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1680,7 @@ func (x *CheckGrantRequest) String() string {
 func (*CheckGrantRequest) ProtoMessage() {}
 
 func (x *CheckGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1693,7 @@ func (x *CheckGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckGrantRequest.ProtoReflect.Descriptor instead.
 func (*CheckGrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CheckGrantRequest) GetConversationId() uint64 {
@@ -1272,7 +1711,7 @@ type CheckGrantResponse struct {
 
 func (x *CheckGrantResponse) Reset() {
 	*x = CheckGrantResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1723,7 @@ func (x *CheckGrantResponse) String() string {
 func (*CheckGrantResponse) ProtoMessage() {}
 
 func (x *CheckGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1736,7 @@ func (x *CheckGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckGrantResponse.ProtoReflect.Descriptor instead.
 func (*CheckGrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{22}
 }
 
 type GrantRequest struct {
@@ -1320,7 +1759,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1332,7 +1771,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1345,7 +1784,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GrantRequest) GetAssistant() string {
@@ -1427,7 +1866,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1878,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1891,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GrantResponse) GetGrant() *Grant {
@@ -1472,7 +1911,7 @@ type RevokeGrantRequest struct {
 
 func (x *RevokeGrantRequest) Reset() {
 	*x = RevokeGrantRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1923,7 @@ func (x *RevokeGrantRequest) String() string {
 func (*RevokeGrantRequest) ProtoMessage() {}
 
 func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1936,7 @@ func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantRequest.ProtoReflect.Descriptor instead.
 func (*RevokeGrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RevokeGrantRequest) GetRequestId() string {
@@ -1522,7 +1961,7 @@ type RevokeGrantResponse struct {
 
 func (x *RevokeGrantResponse) Reset() {
 	*x = RevokeGrantResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1973,7 @@ func (x *RevokeGrantResponse) String() string {
 func (*RevokeGrantResponse) ProtoMessage() {}
 
 func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1986,7 @@ func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantResponse.ProtoReflect.Descriptor instead.
 func (*RevokeGrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{26}
 }
 
 type ListGrantsRequest struct {
@@ -1558,7 +1997,7 @@ type ListGrantsRequest struct {
 
 func (x *ListGrantsRequest) Reset() {
 	*x = ListGrantsRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +2009,7 @@ func (x *ListGrantsRequest) String() string {
 func (*ListGrantsRequest) ProtoMessage() {}
 
 func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +2022,7 @@ func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsRequest.ProtoReflect.Descriptor instead.
 func (*ListGrantsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{27}
 }
 
 type ListGrantsResponse struct {
@@ -1595,7 +2034,7 @@ type ListGrantsResponse struct {
 
 func (x *ListGrantsResponse) Reset() {
 	*x = ListGrantsResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1607,7 +2046,7 @@ func (x *ListGrantsResponse) String() string {
 func (*ListGrantsResponse) ProtoMessage() {}
 
 func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +2059,7 @@ func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsResponse.ProtoReflect.Descriptor instead.
 func (*ListGrantsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListGrantsResponse) GetGrants() []*Grant {
@@ -1638,21 +2077,22 @@ type AnswerReceipt struct {
 	Fields        []AnswerReceipt_Field  `protobuf:"varint,3,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"` // Empty if the model was never called.
 	Provider      string                 `protobuf:"bytes,4,opt,name=provider,proto3" json:"provider,omitempty"`
 	Model         string                 `protobuf:"bytes,5,opt,name=model,proto3" json:"model,omitempty"`
-	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                    // Whether the model ran on the same machine as the server.
-	Earlier       uint32                 `protobuf:"varint,7,opt,name=earlier,proto3" json:"earlier,omitempty"`                // The number of earlier messages sent as chat history.
-	LeftOut       uint32                 `protobuf:"varint,8,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // The number of messages excluded as protected, disappearing, or disallowed by their authors or the rules.
-	Partial       bool                   `protobuf:"varint,9,opt,name=partial,proto3" json:"partial,omitempty"`                // Whether the granted messages exceeded the context limit, so that only the newest were sent.
-	Grants        []uint64               `protobuf:"varint,10,rep,packed,name=grants,proto3" json:"grants,omitempty"`          // The IDs of the grants that the answer used, directly or through earlier answers.
-	Reviewers     []string               `protobuf:"bytes,11,rep,name=reviewers,proto3" json:"reviewers,omitempty"`            // The external moderation services that received the question and the answer.
-	Forwarded     bool                   `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`           // Whether the answer used forwarded messages, directly or through earlier answers.
-	Authors       []*QuotedAuthor        `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`                // The authors that the answer may quote. Never sent to clients.
+	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                          // Whether the model ran on the same machine as the server.
+	Earlier       uint32                 `protobuf:"varint,7,opt,name=earlier,proto3" json:"earlier,omitempty"`                      // The number of earlier messages sent as chat history.
+	LeftOut       uint32                 `protobuf:"varint,8,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`       // The number of messages excluded as protected, disappearing, or disallowed by their authors or the rules.
+	Partial       bool                   `protobuf:"varint,9,opt,name=partial,proto3" json:"partial,omitempty"`                      // Whether the granted messages exceeded the context limit, so that only the newest were sent.
+	Grants        []uint64               `protobuf:"varint,10,rep,packed,name=grants,proto3" json:"grants,omitempty"`                // The IDs of the grants that the answer used, directly or through earlier answers.
+	Reviewers     []string               `protobuf:"bytes,11,rep,name=reviewers,proto3" json:"reviewers,omitempty"`                  // The external moderation services that received the question and the answer.
+	Forwarded     bool                   `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                 // Whether the answer used forwarded messages, directly or through earlier answers.
+	Authors       []*QuotedAuthor        `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`                      // The authors that the answer may quote. Never sent to clients.
+	ToolCalls     []*ToolCall            `protobuf:"bytes,14,rep,name=tool_calls,json=toolCalls,proto3" json:"tool_calls,omitempty"` // The calls that the model requested, in all attempts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerReceipt) Reset() {
 	*x = AnswerReceipt{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +2104,7 @@ func (x *AnswerReceipt) String() string {
 func (*AnswerReceipt) ProtoMessage() {}
 
 func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +2117,7 @@ func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerReceipt.ProtoReflect.Descriptor instead.
 func (*AnswerReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AnswerReceipt) GetAsker() uint32 {
@@ -1771,6 +2211,13 @@ func (x *AnswerReceipt) GetAuthors() []*QuotedAuthor {
 	return nil
 }
 
+func (x *AnswerReceipt) GetToolCalls() []*ToolCall {
+	if x != nil {
+		return x.ToolCalls
+	}
+	return nil
+}
+
 // A QuotedAuthor refers to an author indirectly, so that it identifies no one after the author is erased.
 type QuotedAuthor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1784,7 +2231,7 @@ type QuotedAuthor struct {
 
 func (x *QuotedAuthor) Reset() {
 	*x = QuotedAuthor{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +2243,7 @@ func (x *QuotedAuthor) String() string {
 func (*QuotedAuthor) ProtoMessage() {}
 
 func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +2256,7 @@ func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotedAuthor.ProtoReflect.Descriptor instead.
 func (*QuotedAuthor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *QuotedAuthor) GetConversationId() uint64 {
@@ -1849,7 +2296,7 @@ type AuthorAllowsResponse struct {
 
 func (x *AuthorAllowsResponse) Reset() {
 	*x = AuthorAllowsResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +2308,7 @@ func (x *AuthorAllowsResponse) String() string {
 func (*AuthorAllowsResponse) ProtoMessage() {}
 
 func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +2321,7 @@ func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorAllowsResponse.ProtoReflect.Descriptor instead.
 func (*AuthorAllowsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AuthorAllowsResponse) GetYes() bool {
@@ -1884,25 +2331,32 @@ func (x *AuthorAllowsResponse) GetYes() bool {
 	return false
 }
 
-// An OpenAnswer is the state of an answer in progress, keyed by the seq of the question.
+// An OpenAnswer is the state of a streamed message, keyed by AnswerPending.question. Its text is only in memory.
 type OpenAnswer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Assistant     string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"`                    // The asker's member number.
-	AskedAt       int64                  `protobuf:"varint,3,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"` // Unix milliseconds, like grown_at.
-	GrownAt       int64                  `protobuf:"varint,4,opt,name=grown_at,json=grownAt,proto3" json:"grown_at,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"` // Zero until the first attempt starts.
-	Length        uint32                 `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`   // In UTF-16 code units.
-	Bytes         uint32                 `protobuf:"varint,7,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	LastPart      uint32                 `protobuf:"varint,8,opt,name=last_part,json=lastPart,proto3" json:"last_part,omitempty"` // The offset of the last AnswerPart.
-	Care          bool                   `protobuf:"varint,9,opt,name=care,proto3" json:"care,omitempty"`                         // Whether the question shows signs of self-harm. See Generated.care.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Assistant string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"`
+	Asker     uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"`                    // The asker's member number.
+	AskedAt   int64                  `protobuf:"varint,3,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"` // Unix milliseconds, like grown_at.
+	GrownAt   int64                  `protobuf:"varint,4,opt,name=grown_at,json=grownAt,proto3" json:"grown_at,omitempty"`
+	Attempt   uint32                 `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"` // Zero until the first attempt starts.
+	Care      bool                   `protobuf:"varint,9,opt,name=care,proto3" json:"care,omitempty"`       // Whether the question shows signs of self-harm. See Generated.care.
+	Writer    OpenAnswerItem_Writer  `protobuf:"varint,10,opt,name=writer,proto3,enum=kith.v1.OpenAnswerItem_Writer" json:"writer,omitempty"`
+	// The other fields are for writers other than assistants.
+	Author        uint32           `protobuf:"varint,11,opt,name=author,proto3" json:"author,omitempty"` // The writer's member number.
+	ReplyTo       uint64           `protobuf:"varint,12,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`
+	Provider      string           `protobuf:"bytes,13,opt,name=provider,proto3" json:"provider,omitempty"`
+	Model         string           `protobuf:"bytes,14,opt,name=model,proto3" json:"model,omitempty"`
+	SilentChecks  uint32           `protobuf:"varint,15,opt,name=silent_checks,json=silentChecks,proto3" json:"silent_checks,omitempty"` // How many checks in a row found no new chunk.
+	Ending        Generated_Ending `protobuf:"varint,16,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`   // Set once the stream accepts no more text. The next check closes it.
+	DraftId       int64            `protobuf:"varint,17,opt,name=draft_id,json=draftId,proto3" json:"draft_id,omitempty"`
+	CanStop       bool             `protobuf:"varint,18,opt,name=can_stop,json=canStop,proto3" json:"can_stop,omitempty"` // Whether a bot lets readers stop its draft.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenAnswer) Reset() {
 	*x = OpenAnswer{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +2368,7 @@ func (x *OpenAnswer) String() string {
 func (*OpenAnswer) ProtoMessage() {}
 
 func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2381,7 @@ func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswer.ProtoReflect.Descriptor instead.
 func (*OpenAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OpenAnswer) GetAssistant() string {
@@ -1965,27 +2419,6 @@ func (x *OpenAnswer) GetAttempt() uint32 {
 	return 0
 }
 
-func (x *OpenAnswer) GetLength() uint32 {
-	if x != nil {
-		return x.Length
-	}
-	return 0
-}
-
-func (x *OpenAnswer) GetBytes() uint32 {
-	if x != nil {
-		return x.Bytes
-	}
-	return 0
-}
-
-func (x *OpenAnswer) GetLastPart() uint32 {
-	if x != nil {
-		return x.LastPart
-	}
-	return 0
-}
-
 func (x *OpenAnswer) GetCare() bool {
 	if x != nil {
 		return x.Care
@@ -1993,20 +2426,81 @@ func (x *OpenAnswer) GetCare() bool {
 	return false
 }
 
-// An AnswerPart is a piece of an answer's text, keyed by seq and UTF-16 offset. While the answer is in
-// progress, the key uses the question's seq. If the finished answer is too long for a message, its parts
-// move to the answer's seq.
+func (x *OpenAnswer) GetWriter() OpenAnswerItem_Writer {
+	if x != nil {
+		return x.Writer
+	}
+	return OpenAnswerItem_WRITER_UNSPECIFIED
+}
+
+func (x *OpenAnswer) GetAuthor() uint32 {
+	if x != nil {
+		return x.Author
+	}
+	return 0
+}
+
+func (x *OpenAnswer) GetReplyTo() uint64 {
+	if x != nil {
+		return x.ReplyTo
+	}
+	return 0
+}
+
+func (x *OpenAnswer) GetProvider() string {
+	if x != nil {
+		return x.Provider
+	}
+	return ""
+}
+
+func (x *OpenAnswer) GetModel() string {
+	if x != nil {
+		return x.Model
+	}
+	return ""
+}
+
+func (x *OpenAnswer) GetSilentChecks() uint32 {
+	if x != nil {
+		return x.SilentChecks
+	}
+	return 0
+}
+
+func (x *OpenAnswer) GetEnding() Generated_Ending {
+	if x != nil {
+		return x.Ending
+	}
+	return Generated_ENDING_UNSPECIFIED
+}
+
+func (x *OpenAnswer) GetDraftId() int64 {
+	if x != nil {
+		return x.DraftId
+	}
+	return 0
+}
+
+func (x *OpenAnswer) GetCanStop() bool {
+	if x != nil {
+		return x.CanStop
+	}
+	return false
+}
+
+// An AnswerPart is a piece of an answer that is too long for a message, keyed by the answer's seq and the UTF-16 offset.
 type AnswerPart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"` // The asker's member number, or zero while the answer is in progress.
+	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"` // The member number of the asker or, for a stream, of the writer.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerPart) Reset() {
 	*x = AnswerPart{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2018,7 +2512,7 @@ func (x *AnswerPart) String() string {
 func (*AnswerPart) ProtoMessage() {}
 
 func (x *AnswerPart) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2031,7 +2525,7 @@ func (x *AnswerPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPart.ProtoReflect.Descriptor instead.
 func (*AnswerPart) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AnswerPart) GetText() string {
@@ -2063,7 +2557,7 @@ type OpenQuestion struct {
 
 func (x *OpenQuestion) Reset() {
 	*x = OpenQuestion{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2569,7 @@ func (x *OpenQuestion) String() string {
 func (*OpenQuestion) ProtoMessage() {}
 
 func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2582,7 @@ func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenQuestion.ProtoReflect.Descriptor instead.
 func (*OpenQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *OpenQuestion) GetConversationId() uint64 {
@@ -2143,7 +2637,7 @@ type QuestionQuota struct {
 
 func (x *QuestionQuota) Reset() {
 	*x = QuestionQuota{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2649,7 @@ func (x *QuestionQuota) String() string {
 func (*QuestionQuota) ProtoMessage() {}
 
 func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2662,7 @@ func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuestionQuota.ProtoReflect.Descriptor instead.
 func (*QuestionQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *QuestionQuota) GetCountsUntil() int64 {
@@ -2178,28 +2672,32 @@ func (x *QuestionQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-// An AssistantUse is the usage record of one question.
+// An AssistantUse is the usage record of one question, or of one tool call of an agent.
 type AssistantUse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	Model         string                 `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
-	ByApi         bool                   `protobuf:"varint,4,opt,name=by_api,json=byApi,proto3" json:"by_api,omitempty"`
-	Scopes        []Grant_Scope          `protobuf:"varint,5,rep,packed,name=scopes,proto3,enum=kith.v1.Grant_Scope" json:"scopes,omitempty"`
-	Fields        []AnswerReceipt_Field  `protobuf:"varint,6,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"`
-	Sources       uint32                 `protobuf:"varint,7,opt,name=sources,proto3" json:"sources,omitempty"`
-	Digest        []byte                 `protobuf:"bytes,8,opt,name=digest,proto3" json:"digest,omitempty"`                                // A keyed hash of the model's entire input.
-	Ending        Generated_Ending       `protobuf:"varint,9,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified if the answer is in progress or was interrupted by a server failure.
-	Verdict       string                 `protobuf:"bytes,10,opt,name=verdict,proto3" json:"verdict,omitempty"`                             // The moderation category, if the question or answer was blocked.
-	PromptTokens  uint32                 `protobuf:"varint,11,opt,name=prompt_tokens,json=promptTokens,proto3" json:"prompt_tokens,omitempty"`
-	AnswerTokens  uint32                 `protobuf:"varint,12,opt,name=answer_tokens,json=answerTokens,proto3" json:"answer_tokens,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	At           int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`              // Unix milliseconds.
+	Assistant    string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID, or the agent's ID.
+	Model        string                 `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`         // For an agent, its name.
+	ByApi        bool                   `protobuf:"varint,4,opt,name=by_api,json=byApi,proto3" json:"by_api,omitempty"`
+	Scopes       []Grant_Scope          `protobuf:"varint,5,rep,packed,name=scopes,proto3,enum=kith.v1.Grant_Scope" json:"scopes,omitempty"`
+	Fields       []AnswerReceipt_Field  `protobuf:"varint,6,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"`
+	Sources      uint32                 `protobuf:"varint,7,opt,name=sources,proto3" json:"sources,omitempty"`
+	Digest       []byte                 `protobuf:"bytes,8,opt,name=digest,proto3" json:"digest,omitempty"`                                // A keyed hash of the model's entire input.
+	Ending       Generated_Ending       `protobuf:"varint,9,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified if the answer is in progress or was interrupted by a server failure.
+	Verdict      string                 `protobuf:"bytes,10,opt,name=verdict,proto3" json:"verdict,omitempty"`                             // The moderation category, if the question or answer was blocked.
+	PromptTokens uint32                 `protobuf:"varint,11,opt,name=prompt_tokens,json=promptTokens,proto3" json:"prompt_tokens,omitempty"`
+	AnswerTokens uint32                 `protobuf:"varint,12,opt,name=answer_tokens,json=answerTokens,proto3" json:"answer_tokens,omitempty"`
+	// The tool that an agent called, such as "search_messages". `ending` is then COMPLETE, or REFUSED if the call failed.
+	AgentTool     string         `protobuf:"bytes,13,opt,name=agent_tool,json=agentTool,proto3" json:"agent_tool,omitempty"`
+	Receipt       *AnswerReceipt `protobuf:"bytes,14,opt,name=receipt,proto3" json:"receipt,omitempty"` // What the agent's tool call returned.
+	Sent          *AnswerSource  `protobuf:"bytes,15,opt,name=sent,proto3" json:"sent,omitempty"`       // The message that the agent's tool call sent.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AssistantUse) Reset() {
 	*x = AssistantUse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2709,7 @@ func (x *AssistantUse) String() string {
 func (*AssistantUse) ProtoMessage() {}
 
 func (x *AssistantUse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2722,7 @@ func (x *AssistantUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantUse.ProtoReflect.Descriptor instead.
 func (*AssistantUse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AssistantUse) GetAt() int64 {
@@ -2311,6 +2809,27 @@ func (x *AssistantUse) GetAnswerTokens() uint32 {
 	return 0
 }
 
+func (x *AssistantUse) GetAgentTool() string {
+	if x != nil {
+		return x.AgentTool
+	}
+	return ""
+}
+
+func (x *AssistantUse) GetReceipt() *AnswerReceipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+func (x *AssistantUse) GetSent() *AnswerSource {
+	if x != nil {
+		return x.Sent
+	}
+	return nil
+}
+
 // UseTexts stores the text of a question and its answer under the same key as the usage record. It is
 // written only if the user has consented to "improve_assistants".
 type UseTexts struct {
@@ -2323,7 +2842,7 @@ type UseTexts struct {
 
 func (x *UseTexts) Reset() {
 	*x = UseTexts{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2854,7 @@ func (x *UseTexts) String() string {
 func (*UseTexts) ProtoMessage() {}
 
 func (x *UseTexts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2867,7 @@ func (x *UseTexts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseTexts.ProtoReflect.Descriptor instead.
 func (*UseTexts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UseTexts) GetQuestion() string {
@@ -2376,7 +2895,7 @@ type KeptQuestion struct {
 
 func (x *KeptQuestion) Reset() {
 	*x = KeptQuestion{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2907,7 @@ func (x *KeptQuestion) String() string {
 func (*KeptQuestion) ProtoMessage() {}
 
 func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2920,7 @@ func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptQuestion.ProtoReflect.Descriptor instead.
 func (*KeptQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *KeptQuestion) GetUse() uint64 {
@@ -2429,7 +2948,7 @@ type ForgetUseTextsRequest struct {
 
 func (x *ForgetUseTextsRequest) Reset() {
 	*x = ForgetUseTextsRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2960,7 @@ func (x *ForgetUseTextsRequest) String() string {
 func (*ForgetUseTextsRequest) ProtoMessage() {}
 
 func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2973,7 @@ func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ForgetUseTextsRequest) GetConversationId() uint64 {
@@ -2486,7 +3005,7 @@ type ForgetUseTextsResponse struct {
 
 func (x *ForgetUseTextsResponse) Reset() {
 	*x = ForgetUseTextsResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2498,7 +3017,7 @@ func (x *ForgetUseTextsResponse) String() string {
 func (*ForgetUseTextsResponse) ProtoMessage() {}
 
 func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2511,20 +3030,23 @@ func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{40}
 }
 
 type ListUsageRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Omit it for the first page.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Cursor string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Omit it for the first page.
+	Limit  uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// If set, only the records of this assistant or agent are returned. A page can then be short or empty, so keep paging
+	// until the cursor is empty.
+	Assistant     string `protobuf:"bytes,3,opt,name=assistant,proto3" json:"assistant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListUsageRequest) Reset() {
 	*x = ListUsageRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +3058,7 @@ func (x *ListUsageRequest) String() string {
 func (*ListUsageRequest) ProtoMessage() {}
 
 func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +3071,7 @@ func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListUsageRequest) GetCursor() string {
@@ -2566,6 +3088,13 @@ func (x *ListUsageRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *ListUsageRequest) GetAssistant() string {
+	if x != nil {
+		return x.Assistant
+	}
+	return ""
+}
+
 type AuditUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2577,7 +3106,7 @@ type AuditUsageRequest struct {
 
 func (x *AuditUsageRequest) Reset() {
 	*x = AuditUsageRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +3118,7 @@ func (x *AuditUsageRequest) String() string {
 func (*AuditUsageRequest) ProtoMessage() {}
 
 func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +3131,7 @@ func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditUsageRequest.ProtoReflect.Descriptor instead.
 func (*AuditUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AuditUsageRequest) GetUserId() string {
@@ -2636,7 +3165,7 @@ type ListUsageResponse struct {
 
 func (x *ListUsageResponse) Reset() {
 	*x = ListUsageResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +3177,7 @@ func (x *ListUsageResponse) String() string {
 func (*ListUsageResponse) ProtoMessage() {}
 
 func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +3190,7 @@ func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListUsageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListUsageResponse) GetUses() []*UseItem {
@@ -2688,7 +3217,7 @@ type UseItem struct {
 
 func (x *UseItem) Reset() {
 	*x = UseItem{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2700,7 +3229,7 @@ func (x *UseItem) String() string {
 func (*UseItem) ProtoMessage() {}
 
 func (x *UseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2713,7 +3242,7 @@ func (x *UseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseItem.ProtoReflect.Descriptor instead.
 func (*UseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UseItem) GetUse() *AssistantUse {
@@ -2744,7 +3273,7 @@ type AdmitQuestionRequest struct {
 
 func (x *AdmitQuestionRequest) Reset() {
 	*x = AdmitQuestionRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +3285,7 @@ func (x *AdmitQuestionRequest) String() string {
 func (*AdmitQuestionRequest) ProtoMessage() {}
 
 func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +3298,7 @@ func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionRequest.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AdmitQuestionRequest) GetAssistant() string {
@@ -2826,7 +3355,7 @@ type AdmitQuestionResponse struct {
 
 func (x *AdmitQuestionResponse) Reset() {
 	*x = AdmitQuestionResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +3367,7 @@ func (x *AdmitQuestionResponse) String() string {
 func (*AdmitQuestionResponse) ProtoMessage() {}
 
 func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +3380,7 @@ func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionResponse.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AdmitQuestionResponse) GetRefusal() Generated_Ending {
@@ -2893,7 +3422,7 @@ type RecordOutcomeRequest struct {
 
 func (x *RecordOutcomeRequest) Reset() {
 	*x = RecordOutcomeRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3434,7 @@ func (x *RecordOutcomeRequest) String() string {
 func (*RecordOutcomeRequest) ProtoMessage() {}
 
 func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3447,7 @@ func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordOutcomeRequest.ProtoReflect.Descriptor instead.
 func (*RecordOutcomeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RecordOutcomeRequest) GetUse() uint64 {
@@ -2950,7 +3479,7 @@ type RecordOutcomeResponse struct {
 
 func (x *RecordOutcomeResponse) Reset() {
 	*x = RecordOutcomeResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2962,7 +3491,7 @@ func (x *RecordOutcomeResponse) String() string {
 func (*RecordOutcomeResponse) ProtoMessage() {}
 
 func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2975,7 +3504,7 @@ func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordOutcomeResponse.ProtoReflect.Descriptor instead.
 func (*RecordOutcomeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{48}
 }
 
 type IsQuestionOpenRequest struct {
@@ -2987,7 +3516,7 @@ type IsQuestionOpenRequest struct {
 
 func (x *IsQuestionOpenRequest) Reset() {
 	*x = IsQuestionOpenRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3528,7 @@ func (x *IsQuestionOpenRequest) String() string {
 func (*IsQuestionOpenRequest) ProtoMessage() {}
 
 func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3541,7 @@ func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsQuestionOpenRequest.ProtoReflect.Descriptor instead.
 func (*IsQuestionOpenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *IsQuestionOpenRequest) GetUse() uint64 {
@@ -3031,7 +3560,7 @@ type IsQuestionOpenResponse struct {
 
 func (x *IsQuestionOpenResponse) Reset() {
 	*x = IsQuestionOpenResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3572,7 @@ func (x *IsQuestionOpenResponse) String() string {
 func (*IsQuestionOpenResponse) ProtoMessage() {}
 
 func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3585,7 @@ func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsQuestionOpenResponse.ProtoReflect.Descriptor instead.
 func (*IsQuestionOpenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *IsQuestionOpenResponse) GetYes() bool {
@@ -3071,19 +3600,21 @@ type ReadPassagesRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Since          int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // The time range, as in Grant.
 	Before         int64                  `protobuf:"varint,3,opt,name=before,proto3" json:"before,omitempty"`
-	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`            // Specific messages to read instead of a time range.
-	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // The text size limit; newer messages take priority. Default 32 KiB, maximum 512 KiB.
-	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"` // If true, returns only messages that all members can read.
-	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`        // The question's grant IDs. Earlier answers that used any other grant are omitted.
-	Max            uint32                 `protobuf:"varint,8,opt,name=max,proto3" json:"max,omitempty"`                     // The message limit. Default 300, maximum 500.
-	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`           // If true, returns the comments in the range instead of the posts.
+	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`                      // Specific messages to read instead of a time range.
+	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                           // The text size limit; newer messages take priority. Default 32 KiB, maximum 512 KiB.
+	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"`           // If true, returns only messages that all members can read.
+	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`                  // The question's grant IDs. Earlier answers that used any other grant are omitted.
+	Max            uint32                 `protobuf:"varint,8,opt,name=max,proto3" json:"max,omitempty"`                               // The message limit. Default 300, maximum 500.
+	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`                     // If true, returns the comments in the range instead of the posts.
+	BeforeSeq      uint64                 `protobuf:"varint,10,opt,name=before_seq,json=beforeSeq,proto3" json:"before_seq,omitempty"` // If set, returns only messages with lower seqs, and sets `next_before_seq`.
+	Unread         bool                   `protobuf:"varint,11,opt,name=unread,proto3" json:"unread,omitempty"`                        // If true, returns only messages after the caller's read position.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReadPassagesRequest) Reset() {
 	*x = ReadPassagesRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3626,7 @@ func (x *ReadPassagesRequest) String() string {
 func (*ReadPassagesRequest) ProtoMessage() {}
 
 func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3639,7 @@ func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesRequest.ProtoReflect.Descriptor instead.
 func (*ReadPassagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReadPassagesRequest) GetConversationId() uint64 {
@@ -3174,21 +3705,36 @@ func (x *ReadPassagesRequest) GetComments() bool {
 	return false
 }
 
+func (x *ReadPassagesRequest) GetBeforeSeq() uint64 {
+	if x != nil {
+		return x.BeforeSeq
+	}
+	return 0
+}
+
+func (x *ReadPassagesRequest) GetUnread() bool {
+	if x != nil {
+		return x.Unread
+	}
+	return false
+}
+
 type ReadPassagesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`         // The conversation's name. Empty for a direct conversation.
 	Passages      []*Passage             `protobuf:"bytes,2,rep,name=passages,proto3" json:"passages,omitempty"` // Oldest first.
 	LeftOut       uint32                 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
-	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"` // Whether the passages are posts that may have comments.
-	Cost          uint32                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`           // For a thread, the number of comments scanned plus the number of users queried.
+	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"`                                // Whether the passages are posts that may have comments.
+	Cost          uint32                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`                                          // For a thread, the number of comments scanned plus the number of users queried.
+	NextBeforeSeq uint64                 `protobuf:"varint,7,opt,name=next_before_seq,json=nextBeforeSeq,proto3" json:"next_before_seq,omitempty"` // The `before_seq` of the next page, or zero if there are no older messages.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadPassagesResponse) Reset() {
 	*x = ReadPassagesResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3746,7 @@ func (x *ReadPassagesResponse) String() string {
 func (*ReadPassagesResponse) ProtoMessage() {}
 
 func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3759,7 @@ func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesResponse.ProtoReflect.Descriptor instead.
 func (*ReadPassagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReadPassagesResponse) GetName() string {
@@ -3258,6 +3804,13 @@ func (x *ReadPassagesResponse) GetCost() uint32 {
 	return 0
 }
 
+func (x *ReadPassagesResponse) GetNextBeforeSeq() uint64 {
+	if x != nil {
+		return x.NextBeforeSeq
+	}
+	return 0
+}
+
 // A Passage is a message as a model sees it.
 type Passage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3277,7 +3830,7 @@ type Passage struct {
 
 func (x *Passage) Reset() {
 	*x = Passage{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3842,7 @@ func (x *Passage) String() string {
 func (*Passage) ProtoMessage() {}
 
 func (x *Passage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3855,7 @@ func (x *Passage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Passage.ProtoReflect.Descriptor instead.
 func (*Passage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Passage) GetSeq() uint64 {
@@ -3386,7 +3939,7 @@ type PassageDate struct {
 
 func (x *PassageDate) Reset() {
 	*x = PassageDate{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3951,7 @@ func (x *PassageDate) String() string {
 func (*PassageDate) ProtoMessage() {}
 
 func (x *PassageDate) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3964,7 @@ func (x *PassageDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PassageDate.ProtoReflect.Descriptor instead.
 func (*PassageDate) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PassageDate) GetStartsAt() int64 {
@@ -3445,7 +3998,7 @@ type AllowsShowingRequest struct {
 
 func (x *AllowsShowingRequest) Reset() {
 	*x = AllowsShowingRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3457,7 +4010,7 @@ func (x *AllowsShowingRequest) String() string {
 func (*AllowsShowingRequest) ProtoMessage() {}
 
 func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3470,7 +4023,7 @@ func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingRequest.ProtoReflect.Descriptor instead.
 func (*AllowsShowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AllowsShowingRequest) GetUserId() string {
@@ -3497,7 +4050,7 @@ type AllowsShowingResponse struct {
 
 func (x *AllowsShowingResponse) Reset() {
 	*x = AllowsShowingResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +4062,7 @@ func (x *AllowsShowingResponse) String() string {
 func (*AllowsShowingResponse) ProtoMessage() {}
 
 func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +4075,7 @@ func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingResponse.ProtoReflect.Descriptor instead.
 func (*AllowsShowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AllowsShowingResponse) GetYes() bool {
@@ -3549,7 +4102,7 @@ type AssistantHistoryRequest struct {
 
 func (x *AssistantHistoryRequest) Reset() {
 	*x = AssistantHistoryRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +4114,7 @@ func (x *AssistantHistoryRequest) String() string {
 func (*AssistantHistoryRequest) ProtoMessage() {}
 
 func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +4127,7 @@ func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantHistoryRequest.ProtoReflect.Descriptor instead.
 func (*AssistantHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AssistantHistoryRequest) GetConversationId() uint64 {
@@ -3606,7 +4159,7 @@ type AssistantHistoryResponse struct {
 
 func (x *AssistantHistoryResponse) Reset() {
 	*x = AssistantHistoryResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3618,7 +4171,7 @@ func (x *AssistantHistoryResponse) String() string {
 func (*AssistantHistoryResponse) ProtoMessage() {}
 
 func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3631,7 +4184,7 @@ func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantHistoryResponse.ProtoReflect.Descriptor instead.
 func (*AssistantHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *AssistantHistoryResponse) GetQuestion() string {
@@ -3696,7 +4249,7 @@ type HistoryTurn struct {
 
 func (x *HistoryTurn) Reset() {
 	*x = HistoryTurn{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3708,7 +4261,7 @@ func (x *HistoryTurn) String() string {
 func (*HistoryTurn) ProtoMessage() {}
 
 func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3721,7 +4274,7 @@ func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryTurn.ProtoReflect.Descriptor instead.
 func (*HistoryTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *HistoryTurn) GetQuestion() string {
@@ -3768,7 +4321,7 @@ type WaitingAnswersRequest struct {
 
 func (x *WaitingAnswersRequest) Reset() {
 	*x = WaitingAnswersRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +4333,7 @@ func (x *WaitingAnswersRequest) String() string {
 func (*WaitingAnswersRequest) ProtoMessage() {}
 
 func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +4346,7 @@ func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersRequest.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *WaitingAnswersRequest) GetConversationId() uint64 {
@@ -3812,7 +4365,7 @@ type WaitingAnswersResponse struct {
 
 func (x *WaitingAnswersResponse) Reset() {
 	*x = WaitingAnswersResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +4377,7 @@ func (x *WaitingAnswersResponse) String() string {
 func (*WaitingAnswersResponse) ProtoMessage() {}
 
 func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +4390,7 @@ func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersResponse.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
@@ -3857,7 +4410,7 @@ type AnswerEndingRequest struct {
 
 func (x *AnswerEndingRequest) Reset() {
 	*x = AnswerEndingRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3869,7 +4422,7 @@ func (x *AnswerEndingRequest) String() string {
 func (*AnswerEndingRequest) ProtoMessage() {}
 
 func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3882,7 +4435,7 @@ func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingRequest.ProtoReflect.Descriptor instead.
 func (*AnswerEndingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AnswerEndingRequest) GetConversationId() uint64 {
@@ -3908,7 +4461,7 @@ type AnswerEndingResponse struct {
 
 func (x *AnswerEndingResponse) Reset() {
 	*x = AnswerEndingResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +4473,7 @@ func (x *AnswerEndingResponse) String() string {
 func (*AnswerEndingResponse) ProtoMessage() {}
 
 func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4486,7 @@ func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingResponse.ProtoReflect.Descriptor instead.
 func (*AnswerEndingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AnswerEndingResponse) GetEnding() Generated_Ending {
@@ -3953,7 +4506,7 @@ type BeginAnswerRequest struct {
 
 func (x *BeginAnswerRequest) Reset() {
 	*x = BeginAnswerRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4518,7 @@ func (x *BeginAnswerRequest) String() string {
 func (*BeginAnswerRequest) ProtoMessage() {}
 
 func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4531,7 @@ func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerRequest.ProtoReflect.Descriptor instead.
 func (*BeginAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BeginAnswerRequest) GetConversationId() uint64 {
@@ -4002,13 +4555,15 @@ type BeginAnswerResponse struct {
 	Assistant     string                 `protobuf:"bytes,3,opt,name=assistant,proto3" json:"assistant,omitempty"`
 	Asker         string                 `protobuf:"bytes,4,opt,name=asker,proto3" json:"asker,omitempty"`
 	InGroup       bool                   `protobuf:"varint,5,opt,name=in_group,json=inGroup,proto3" json:"in_group,omitempty"`
+	ExternalId    string                 `protobuf:"bytes,6,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"` // Of the conversation, like custom_type.
+	CustomType    string                 `protobuf:"bytes,7,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BeginAnswerResponse) Reset() {
 	*x = BeginAnswerResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4020,7 +4575,7 @@ func (x *BeginAnswerResponse) String() string {
 func (*BeginAnswerResponse) ProtoMessage() {}
 
 func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4033,7 +4588,7 @@ func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerResponse.ProtoReflect.Descriptor instead.
 func (*BeginAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BeginAnswerResponse) GetAttempt() uint32 {
@@ -4071,13 +4626,27 @@ func (x *BeginAnswerResponse) GetInGroup() bool {
 	return false
 }
 
+func (x *BeginAnswerResponse) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *BeginAnswerResponse) GetCustomType() string {
+	if x != nil {
+		return x.CustomType
+	}
+	return ""
+}
+
 type WriteAnswerRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
 	Attempt        uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Receipt        *AnswerReceipt         `protobuf:"bytes,4,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	Offset         uint32                 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"` // In UTF-16 code units. Unless it equals the current length, `text` is ignored as a duplicate.
+	Offset         uint32                 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"` // In UTF-16 code units. A lower one marks `text` as a duplicate, and a higher one ends the attempt.
 	Text           string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
 	Ending         Generated_Ending       `protobuf:"varint,7,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified if more text will follow.
 	Care           bool                   `protobuf:"varint,8,opt,name=care,proto3" json:"care,omitempty"`                                   // Whether the question shows signs of self-harm.
@@ -4087,7 +4656,7 @@ type WriteAnswerRequest struct {
 
 func (x *WriteAnswerRequest) Reset() {
 	*x = WriteAnswerRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4099,7 +4668,7 @@ func (x *WriteAnswerRequest) String() string {
 func (*WriteAnswerRequest) ProtoMessage() {}
 
 func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4112,7 +4681,7 @@ func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerRequest.ProtoReflect.Descriptor instead.
 func (*WriteAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *WriteAnswerRequest) GetConversationId() uint64 {
@@ -4180,7 +4749,7 @@ type WriteAnswerResponse struct {
 
 func (x *WriteAnswerResponse) Reset() {
 	*x = WriteAnswerResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4192,7 +4761,7 @@ func (x *WriteAnswerResponse) String() string {
 func (*WriteAnswerResponse) ProtoMessage() {}
 
 func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4205,7 +4774,7 @@ func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerResponse.ProtoReflect.Descriptor instead.
 func (*WriteAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *WriteAnswerResponse) GetOver() bool {
@@ -4213,6 +4782,118 @@ func (x *WriteAnswerResponse) GetOver() bool {
 		return x.Over
 	}
 	return false
+}
+
+type RecordToolCallRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	Attempt        uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Call           *ToolCall              `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"` // A call without a number is added. Otherwise only its state is used, if the change is allowed.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RecordToolCallRequest) Reset() {
+	*x = RecordToolCallRequest{}
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordToolCallRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordToolCallRequest) ProtoMessage() {}
+
+func (x *RecordToolCallRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordToolCallRequest.ProtoReflect.Descriptor instead.
+func (*RecordToolCallRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *RecordToolCallRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *RecordToolCallRequest) GetQuestion() uint64 {
+	if x != nil {
+		return x.Question
+	}
+	return 0
+}
+
+func (x *RecordToolCallRequest) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *RecordToolCallRequest) GetCall() *ToolCall {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+type RecordToolCallResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          *ToolCall              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // The stored call. Absent if the answer has ended or a newer attempt has started.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordToolCallResponse) Reset() {
+	*x = RecordToolCallResponse{}
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordToolCallResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordToolCallResponse) ProtoMessage() {}
+
+func (x *RecordToolCallResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordToolCallResponse.ProtoReflect.Descriptor instead.
+func (*RecordToolCallResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *RecordToolCallResponse) GetCall() *ToolCall {
+	if x != nil {
+		return x.Call
+	}
+	return nil
 }
 
 type AbortAnswerRequest struct {
@@ -4224,7 +4905,7 @@ type AbortAnswerRequest struct {
 
 func (x *AbortAnswerRequest) Reset() {
 	*x = AbortAnswerRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4917,7 @@ func (x *AbortAnswerRequest) String() string {
 func (*AbortAnswerRequest) ProtoMessage() {}
 
 func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4930,7 @@ func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortAnswerRequest.ProtoReflect.Descriptor instead.
 func (*AbortAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AbortAnswerRequest) GetQuestion() uint64 {
@@ -4267,7 +4948,7 @@ type AbortAnswerResponse struct {
 
 func (x *AbortAnswerResponse) Reset() {
 	*x = AbortAnswerResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4960,7 @@ func (x *AbortAnswerResponse) String() string {
 func (*AbortAnswerResponse) ProtoMessage() {}
 
 func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4973,7 @@ func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortAnswerResponse.ProtoReflect.Descriptor instead.
 func (*AbortAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{71}
 }
 
 type ForgetAnswersRequest struct {
@@ -4305,7 +4986,7 @@ type ForgetAnswersRequest struct {
 
 func (x *ForgetAnswersRequest) Reset() {
 	*x = ForgetAnswersRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[66]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4317,7 +4998,7 @@ func (x *ForgetAnswersRequest) String() string {
 func (*ForgetAnswersRequest) ProtoMessage() {}
 
 func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[66]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4330,7 +5011,7 @@ func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersRequest.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ForgetAnswersRequest) GetMember() uint32 {
@@ -4355,7 +5036,7 @@ type ForgetAnswersResponse struct {
 
 func (x *ForgetAnswersResponse) Reset() {
 	*x = ForgetAnswersResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[67]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4367,7 +5048,7 @@ func (x *ForgetAnswersResponse) String() string {
 func (*ForgetAnswersResponse) ProtoMessage() {}
 
 func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[67]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4380,7 +5061,7 @@ func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersResponse.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{73}
 }
 
 type RetryStalledRequest struct {
@@ -4392,7 +5073,7 @@ type RetryStalledRequest struct {
 
 func (x *RetryStalledRequest) Reset() {
 	*x = RetryStalledRequest{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[68]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4404,7 +5085,7 @@ func (x *RetryStalledRequest) String() string {
 func (*RetryStalledRequest) ProtoMessage() {}
 
 func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[68]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4417,7 +5098,7 @@ func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStalledRequest.ProtoReflect.Descriptor instead.
 func (*RetryStalledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RetryStalledRequest) GetQuestion() uint64 {
@@ -4435,7 +5116,7 @@ type RetryStalledResponse struct {
 
 func (x *RetryStalledResponse) Reset() {
 	*x = RetryStalledResponse{}
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[69]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4447,7 +5128,7 @@ func (x *RetryStalledResponse) String() string {
 func (*RetryStalledResponse) ProtoMessage() {}
 
 func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[69]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4460,7 +5141,7 @@ func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStalledResponse.ProtoReflect.Descriptor instead.
 func (*RetryStalledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{75}
 }
 
 var File_actors_feature_automation_assistants_assistants_proto protoreflect.FileDescriptor
@@ -4490,22 +5171,35 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x12OpenAnswersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"H\n" +
 	"\x13OpenAnswersResponse\x121\n" +
-	"\aanswers\x18\x01 \x03(\v2\x17.kith.v1.OpenAnswerItemR\aanswers\"\x92\x01\n" +
+	"\aanswers\x18\x01 \x03(\v2\x17.kith.v1.OpenAnswerItemR\aanswers\"\x85\x03\n" +
 	"\x0eOpenAnswerItem\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
 	"\x05asker\x18\x03 \x01(\tR\x05asker\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x16\n" +
-	"\x06length\x18\x05 \x01(\rR\x06length\"f\n" +
+	"\x06length\x18\x05 \x01(\rR\x06length\x126\n" +
+	"\x06writer\x18\x06 \x01(\x0e2\x1e.kith.v1.OpenAnswerItem.WriterR\x06writer\x12\x16\n" +
+	"\x06author\x18\a \x01(\tR\x06author\x12\x19\n" +
+	"\breply_to\x18\b \x01(\x04R\areplyTo\x12\x19\n" +
+	"\bcan_stop\x18\t \x01(\bR\acanStop\x120\n" +
+	"\n" +
+	"tool_calls\x18\n" +
+	" \x03(\v2\x11.kith.v1.ToolCallR\ttoolCalls\"9\n" +
+	"\x06Writer\x12\x16\n" +
+	"\x12WRITER_UNSPECIFIED\x10\x00\x12\x0e\n" +
+	"\n" +
+	"SERVER_KEY\x10\x01\x12\a\n" +
+	"\x03BOT\x10\x02\"f\n" +
 	"\x11AnswerTextRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\rR\x06offset\"n\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\"\x9f\x01\n" +
 	"\x12AnswerTextResponse\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04more\x18\x04 \x01(\bR\x04more\"Q\n" +
+	"\x04more\x18\x04 \x01(\bR\x04more\x12/\n" +
+	"\bentities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityR\bentities\"Q\n" +
 	"\x14AnswerReceiptRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"z\n" +
@@ -4514,19 +5208,47 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\bquestion\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\bquestion\x12\x1a\n" +
 	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"&\n" +
 	"\x12StopAnswerResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"V\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xa9\x01\n" +
+	"\x16ConfirmToolCallRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12 \n" +
+	"\bquestion\x18\x02 \x01(\x04B\x04\xc0\xb5\x18\x01R\bquestion\x12\x12\n" +
+	"\x04call\x18\x03 \x01(\rR\x04call\x12\x14\n" +
+	"\x05allow\x18\x04 \x01(\bR\x05allow\x12\x1a\n" +
+	"\x05epoch\x18x \x01(\tB\x04\xb8\xb5\x18\x04R\x05epoch\"\x19\n" +
+	"\x17ConfirmToolCallResponse\"\xd0\x02\n" +
+	"\bToolCall\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\rR\x06number\x12\x1c\n" +
+	"\trecipient\x18\x02 \x01(\tR\trecipient\x12\x12\n" +
+	"\x04tool\x18\x03 \x01(\tR\x04tool\x12\x14\n" +
+	"\x05title\x18\x04 \x01(\tR\x05title\x12\x1c\n" +
+	"\targuments\x18\x05 \x01(\tR\targuments\x12\x1b\n" +
+	"\tread_only\x18\x06 \x01(\bR\breadOnly\x12-\n" +
+	"\x05state\x18\a \x01(\x0e2\x17.kith.v1.ToolCall.StateR\x05state\"z\n" +
+	"\x05State\x12\x15\n" +
+	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aWAITING\x10\x01\x12\v\n" +
+	"\aRUNNING\x10\x02\x12\b\n" +
+	"\x04DONE\x10\x03\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x04\x12\f\n" +
+	"\bDECLINED\x10\x05\x12\v\n" +
+	"\aEXPIRED\x10\x06\x12\x0f\n" +
+	"\vINTERRUPTED\x10\a\"V\n" +
 	"\rAnswerPending\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x1c\n" +
-	"\tassistant\x18\x02 \x01(\tR\tassistant:\v\x92\xb5\x18\a\b\xe0\x05\x10\x02\x18\x01\"|\n" +
+	"\tassistant\x18\x02 \x01(\tR\tassistant:\v\x92\xb5\x18\a\b\xe0\x05\x10\x02\x18\x01\"\xad\x01\n" +
 	"\vAnswerChunk\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text:\v\x92\xb5\x18\a\b\xe1\x05\x10\x03\x18\x01\"N\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x12/\n" +
+	"\bentities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityR\bentities:\v\x92\xb5\x18\a\b\xe1\x05\x10\x03\x18\x01\"8\n" +
+	"\rAnswerChanged\x12\x1a\n" +
+	"\bquestion\x18\x01 \x01(\x04R\bquestion:\v\x92\xb5\x18\a\b\xe4\x05\x10\x02\x18\x02\"N\n" +
 	"\vAnswerEnded\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\x04R\x06answer:\v\x92\xb5\x18\a\b\xe2\x05\x10\x02\x18\x01\"\x1c\n" +
-	"\rGrantsChanged:\v\x92\xb5\x18\a\b\xe3\x05\x10\x02\x18\x01\"\x93\x04\n" +
+	"\rGrantsChanged:\v\x92\xb5\x18\a\b\xe3\x05\x10\x02\x18\x01\"\xa9\x04\n" +
 	"\x05Grant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12*\n" +
@@ -4539,7 +5261,8 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\tlongitude\x18\t \x01(\x01R\tlongitude\x12\x14\n" +
 	"\x05until\x18\n" +
 	" \x01(\x03R\x05until\x12\x12\n" +
-	"\x04once\x18\v \x01(\bR\x04once\"g\n" +
+	"\x04once\x18\v \x01(\bR\x04once\x12\x14\n" +
+	"\x05write\x18\f \x01(\bR\x05write\"g\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fCONVERSATION\x10\x01\x12\f\n" +
@@ -4575,7 +5298,7 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x13RevokeGrantResponse\"\x13\n" +
 	"\x11ListGrantsRequest\"<\n" +
 	"\x12ListGrantsResponse\x12&\n" +
-	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xa6\x05\n" +
+	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xea\x05\n" +
 	"\rAnswerReceipt\x12\x1a\n" +
 	"\x05asker\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker\x12/\n" +
 	"\asources\x18\x02 \x03(\v2\x15.kith.v1.AnswerSourceR\asources\x124\n" +
@@ -4590,7 +5313,9 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	" \x03(\x04R\x06grants\x12\x1c\n" +
 	"\treviewers\x18\v \x03(\tR\treviewers\x12\x1c\n" +
 	"\tforwarded\x18\f \x01(\bR\tforwarded\x125\n" +
-	"\aauthors\x18\r \x03(\v2\x15.kith.v1.QuotedAuthorB\x04\xb0\xb5\x18\x01R\aauthors\"\x86\x01\n" +
+	"\aauthors\x18\r \x03(\v2\x15.kith.v1.QuotedAuthorB\x04\xb0\xb5\x18\x01R\aauthors\x120\n" +
+	"\n" +
+	"tool_calls\x18\x0e \x03(\v2\x11.kith.v1.ToolCallR\ttoolCalls\"\x98\x01\n" +
 	"\x05Field\x12\x15\n" +
 	"\x11FIELD_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bQUESTION\x10\x01\x12\b\n" +
@@ -4600,29 +5325,37 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bIS_MINOR\x10\b:g\x9a\xb5\x18c\b\xe9\x03\x1a2to show which data an assistant read to answer you*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"w\n" +
+	"\bIS_MINOR\x10\b\x12\x10\n" +
+	"\fTOOL_RESULTS\x10\t:g\x9a\xb5\x18c\b\xe9\x03\x1a2to show which data an assistant read to answer you*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"w\n" +
 	"\fQuotedAuthor\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
 	"\x04copy\x18\x03 \x01(\x04R\x04copy\x12\x12\n" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\"(\n" +
 	"\x14AuthorAllowsResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xaf\x02\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x95\x04\n" +
 	"\n" +
 	"OpenAnswer\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12\x14\n" +
 	"\x05asker\x18\x02 \x01(\rR\x05asker\x12\x19\n" +
 	"\basked_at\x18\x03 \x01(\x03R\aaskedAt\x12\x19\n" +
 	"\bgrown_at\x18\x04 \x01(\x03R\agrownAt\x12\x18\n" +
-	"\aattempt\x18\x05 \x01(\rR\aattempt\x12\x16\n" +
-	"\x06length\x18\x06 \x01(\rR\x06length\x12\x14\n" +
-	"\x05bytes\x18\a \x01(\rR\x05bytes\x12\x1b\n" +
-	"\tlast_part\x18\b \x01(\rR\blastPart\x12\x12\n" +
-	"\x04care\x18\t \x01(\bR\x04care:>\x9a\xb5\x18:\b\xea\x03\x1a,to finish each assistant answer exactly once0\x03@\x01J\x01\x01X\x02\"\xcf\x01\n" +
+	"\aattempt\x18\x05 \x01(\rR\aattempt\x12\x12\n" +
+	"\x04care\x18\t \x01(\bR\x04care\x126\n" +
+	"\x06writer\x18\n" +
+	" \x01(\x0e2\x1e.kith.v1.OpenAnswerItem.WriterR\x06writer\x12\x16\n" +
+	"\x06author\x18\v \x01(\rR\x06author\x12\x19\n" +
+	"\breply_to\x18\f \x01(\x04R\areplyTo\x12\x1a\n" +
+	"\bprovider\x18\r \x01(\tR\bprovider\x12\x14\n" +
+	"\x05model\x18\x0e \x01(\tR\x05model\x12#\n" +
+	"\rsilent_checks\x18\x0f \x01(\rR\fsilentChecks\x121\n" +
+	"\x06ending\x18\x10 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x19\n" +
+	"\bdraft_id\x18\x11 \x01(\x03R\adraftId\x12\x19\n" +
+	"\bcan_stop\x18\x12 \x01(\bR\acanStop:>\x9a\xb5\x18:\b\xea\x03\x1a,to finish each assistant answer exactly once0\x03@\x01J\x01\x01X\x02J\x04\b\x06\x10\t\"\xb3\x01\n" +
 	"\n" +
 	"AnswerPart\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
-	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:\x90\x01\x9a\xb5\x18\x8b\x01\b\xeb\x03\x1aLto hold an answer that is still being written or is too long for one message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\xc3\x02\n" +
+	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:u\x9a\xb5\x18q\b\xeb\x03\x1a2to hold an answer that is too long for one message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\xc3\x02\n" +
 	"\fOpenQuestion\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12&\n" +
@@ -4631,7 +5364,7 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn\x12*\n" +
 	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt:f\x9a\xb5\x18b\b\xec\x03\x1a<to stop an answer when you withdraw the assistant’s access*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"y\n" +
 	"\rQuestionQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:E\x9a\xb5\x18A\b\xed\x03\x1a$to enforce your daily question limit*\x10assistants/count0\x01@\x01X\x01\"\xf5\x03\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:E\x9a\xb5\x18A\b\xed\x03\x1a$to enforce your daily question limit*\x10assistants/count0\x01@\x01X\x01\"\xf1\x04\n" +
 	"\fAssistantUse\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
@@ -4645,7 +5378,11 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\averdict\x18\n" +
 	" \x01(\tR\averdict\x12#\n" +
 	"\rprompt_tokens\x18\v \x01(\rR\fpromptTokens\x12#\n" +
-	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens:]\x9a\xb5\x18Y\b\xee\x03\x1a#to investigate misuse of assistants*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\xa3\x01\n" +
+	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens\x12\x1d\n" +
+	"\n" +
+	"agent_tool\x18\r \x01(\tR\tagentTool\x120\n" +
+	"\areceipt\x18\x0e \x01(\v2\x16.kith.v1.AnswerReceiptR\areceipt\x12)\n" +
+	"\x04sent\x18\x0f \x01(\v2\x15.kith.v1.AnswerSourceR\x04sent:]\x9a\xb5\x18Y\b\xee\x03\x1a#to investigate misuse of assistants*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\xa3\x01\n" +
 	"\bUseTexts\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer:c\x9a\xb5\x18_\b\xef\x03\x1a(to improve assistants, with your consent*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\x9e\x01\n" +
@@ -4656,10 +5393,11 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\"\x18\n" +
-	"\x16ForgetUseTextsResponse\"@\n" +
+	"\x16ForgetUseTextsResponse\"^\n" +
 	"\x10ListUsageRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"`\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1c\n" +
+	"\tassistant\x18\x03 \x01(\tR\tassistant\"`\n" +
 	"\x11AuditUsageRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1c\n" +
 	"\x06cursor\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\x06cursor\x12\x14\n" +
@@ -4691,7 +5429,7 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x15IsQuestionOpenRequest\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\x04R\x03use\"*\n" +
 	"\x16IsQuestionOpenResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xf5\x01\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xac\x02\n" +
 	"\x13ReadPassagesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
@@ -4701,14 +5439,19 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\afor_all\x18\x06 \x01(\bR\x06forAll\x12\x16\n" +
 	"\x06grants\x18\a \x03(\x04R\x06grants\x12\x10\n" +
 	"\x03max\x18\b \x01(\rR\x03max\x12\x1a\n" +
-	"\bcomments\x18\t \x01(\bR\bcomments\"\xbf\x01\n" +
+	"\bcomments\x18\t \x01(\bR\bcomments\x12\x1d\n" +
+	"\n" +
+	"before_seq\x18\n" +
+	" \x01(\x04R\tbeforeSeq\x12\x16\n" +
+	"\x06unread\x18\v \x01(\bR\x06unread\"\xe7\x01\n" +
 	"\x14ReadPassagesResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\bpassages\x18\x02 \x03(\v2\x10.kith.v1.PassageR\bpassages\x12\x19\n" +
 	"\bleft_out\x18\x03 \x01(\rR\aleftOut\x12\x18\n" +
 	"\apartial\x18\x04 \x01(\bR\apartial\x12\x1c\n" +
 	"\tdiscussed\x18\x05 \x01(\bR\tdiscussed\x12\x12\n" +
-	"\x04cost\x18\x06 \x01(\rR\x04cost\"\x82\x02\n" +
+	"\x04cost\x18\x06 \x01(\rR\x04cost\x12&\n" +
+	"\x0fnext_before_seq\x18\a \x01(\x04R\rnextBeforeSeq\"\x82\x02\n" +
 	"\aPassage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x12\n" +
@@ -4762,13 +5505,17 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x06ending\x18\x01 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\"Y\n" +
 	"\x12BeginAnswerRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\x92\x01\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xd4\x01\n" +
 	"\x13BeginAnswerResponse\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\bR\x04last\x12\x1c\n" +
 	"\tassistant\x18\x03 \x01(\tR\tassistant\x12\x14\n" +
 	"\x05asker\x18\x04 \x01(\tR\x05asker\x12\x19\n" +
-	"\bin_group\x18\x05 \x01(\bR\ainGroup\"\x98\x02\n" +
+	"\bin_group\x18\x05 \x01(\bR\ainGroup\x12\x1f\n" +
+	"\vexternal_id\x18\x06 \x01(\tR\n" +
+	"externalId\x12\x1f\n" +
+	"\vcustom_type\x18\a \x01(\tR\n" +
+	"customType\"\x98\x02\n" +
 	"\x12WriteAnswerRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12\x18\n" +
@@ -4779,7 +5526,14 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x06ending\x18\a \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x12\n" +
 	"\x04care\x18\b \x01(\bR\x04care\")\n" +
 	"\x13WriteAnswerResponse\x12\x12\n" +
-	"\x04over\x18\x01 \x01(\bR\x04over\"0\n" +
+	"\x04over\x18\x01 \x01(\bR\x04over\"\x9d\x01\n" +
+	"\x15RecordToolCallRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12\x18\n" +
+	"\aattempt\x18\x03 \x01(\rR\aattempt\x12%\n" +
+	"\x04call\x18\x04 \x01(\v2\x11.kith.v1.ToolCallR\x04call\"?\n" +
+	"\x16RecordToolCallResponse\x12%\n" +
+	"\x04call\x18\x01 \x01(\v2\x11.kith.v1.ToolCallR\x04call\"0\n" +
 	"\x12AbortAnswerRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x15\n" +
 	"\x13AbortAnswerResponse\"B\n" +
@@ -4789,14 +5543,15 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\x15ForgetAnswersResponse\"1\n" +
 	"\x13RetryStalledRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x16\n" +
-	"\x14RetryStalledResponse2\x9b\x13\n" +
+	"\x14RetryStalledResponse2\xf6\x14\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
 	"\vOpenAnswers\x12\x1b.kith.v1.OpenAnswersRequest\x1a\x1c.kith.v1.OpenAnswersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
 	"\x04Text\x12\x1a.kith.v1.AnswerTextRequest\x1a\x1b.kith.v1.AnswerTextResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
 	"\aReceipt\x12\x1d.kith.v1.AnswerReceiptRequest\x1a\x16.kith.v1.AnswerReceipt\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
-	"\x04Stop\x12\x1a.kith.v1.StopAnswerRequest\x1a\x1b.kith.v1.StopAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\x88\x01\x01\x12C\n" +
+	"\x04Stop\x12\x1a.kith.v1.StopAnswerRequest\x1a\x1b.kith.v1.StopAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\x88\x01\x01\x12j\n" +
+	"\aConfirm\x12\x1f.kith.v1.ConfirmToolCallRequest\x1a .kith.v1.ConfirmToolCallResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x02\x88\x01\x01\x12C\n" +
 	"\x05Grant\x12\x15.kith.v1.GrantRequest\x1a\x16.kith.v1.GrantResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12e\n" +
 	"\n" +
 	"CheckGrant\x12\x1a.kith.v1.CheckGrantRequest\x1a\x1b.kith.v1.CheckGrantResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
@@ -4815,7 +5570,9 @@ const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\aWaiting\x12\x1e.kith.v1.WaitingAnswersRequest\x1a\x1f.kith.v1.WaitingAnswersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
 	"\x05Ended\x12\x1c.kith.v1.AnswerEndingRequest\x1a\x1d.kith.v1.AnswerEndingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x05Begin\x12\x1b.kith.v1.BeginAnswerRequest\x1a\x1c.kith.v1.BeginAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12b\n" +
-	"\x05Write\x12\x1b.kith.v1.WriteAnswerRequest\x1a\x1c.kith.v1.WriteAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12N\n" +
+	"\x05Write\x12\x1b.kith.v1.WriteAnswerRequest\x1a\x1c.kith.v1.WriteAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12m\n" +
+	"\n" +
+	"RecordCall\x12\x1e.kith.v1.RecordToolCallRequest\x1a\x1f.kith.v1.RecordToolCallResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x02\x88\x01\x01\x12N\n" +
 	"\x05Abort\x12\x1b.kith.v1.AbortAnswerRequest\x1a\x1c.kith.v1.AbortAnswerResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Y\n" +
 	"\n" +
@@ -4835,173 +5592,198 @@ func file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP() []
 	return file_actors_feature_automation_assistants_assistants_proto_rawDescData
 }
 
-var file_actors_feature_automation_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_automation_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_actors_feature_automation_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_actors_feature_automation_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_actors_feature_automation_assistants_assistants_proto_goTypes = []any{
-	(Grant_Scope)(0),                 // 0: kith.v1.Grant.Scope
-	(AnswerReceipt_Field)(0),         // 1: kith.v1.AnswerReceipt.Field
-	(*ListAssistantsRequest)(nil),    // 2: kith.v1.ListAssistantsRequest
-	(*ListAssistantsResponse)(nil),   // 3: kith.v1.ListAssistantsResponse
-	(*AssistantItem)(nil),            // 4: kith.v1.AssistantItem
-	(*OpenAnswersRequest)(nil),       // 5: kith.v1.OpenAnswersRequest
-	(*OpenAnswersResponse)(nil),      // 6: kith.v1.OpenAnswersResponse
-	(*OpenAnswerItem)(nil),           // 7: kith.v1.OpenAnswerItem
-	(*AnswerTextRequest)(nil),        // 8: kith.v1.AnswerTextRequest
-	(*AnswerTextResponse)(nil),       // 9: kith.v1.AnswerTextResponse
-	(*AnswerReceiptRequest)(nil),     // 10: kith.v1.AnswerReceiptRequest
-	(*StopAnswerRequest)(nil),        // 11: kith.v1.StopAnswerRequest
-	(*StopAnswerResponse)(nil),       // 12: kith.v1.StopAnswerResponse
-	(*AnswerPending)(nil),            // 13: kith.v1.AnswerPending
-	(*AnswerChunk)(nil),              // 14: kith.v1.AnswerChunk
-	(*AnswerEnded)(nil),              // 15: kith.v1.AnswerEnded
-	(*GrantsChanged)(nil),            // 16: kith.v1.GrantsChanged
-	(*Grant)(nil),                    // 17: kith.v1.Grant
-	(*AnswerSource)(nil),             // 18: kith.v1.AnswerSource
-	(*CheckGrantRequest)(nil),        // 19: kith.v1.CheckGrantRequest
-	(*CheckGrantResponse)(nil),       // 20: kith.v1.CheckGrantResponse
-	(*GrantRequest)(nil),             // 21: kith.v1.GrantRequest
-	(*GrantResponse)(nil),            // 22: kith.v1.GrantResponse
-	(*RevokeGrantRequest)(nil),       // 23: kith.v1.RevokeGrantRequest
-	(*RevokeGrantResponse)(nil),      // 24: kith.v1.RevokeGrantResponse
-	(*ListGrantsRequest)(nil),        // 25: kith.v1.ListGrantsRequest
-	(*ListGrantsResponse)(nil),       // 26: kith.v1.ListGrantsResponse
-	(*AnswerReceipt)(nil),            // 27: kith.v1.AnswerReceipt
-	(*QuotedAuthor)(nil),             // 28: kith.v1.QuotedAuthor
-	(*AuthorAllowsResponse)(nil),     // 29: kith.v1.AuthorAllowsResponse
-	(*OpenAnswer)(nil),               // 30: kith.v1.OpenAnswer
-	(*AnswerPart)(nil),               // 31: kith.v1.AnswerPart
-	(*OpenQuestion)(nil),             // 32: kith.v1.OpenQuestion
-	(*QuestionQuota)(nil),            // 33: kith.v1.QuestionQuota
-	(*AssistantUse)(nil),             // 34: kith.v1.AssistantUse
-	(*UseTexts)(nil),                 // 35: kith.v1.UseTexts
-	(*KeptQuestion)(nil),             // 36: kith.v1.KeptQuestion
-	(*ForgetUseTextsRequest)(nil),    // 37: kith.v1.ForgetUseTextsRequest
-	(*ForgetUseTextsResponse)(nil),   // 38: kith.v1.ForgetUseTextsResponse
-	(*ListUsageRequest)(nil),         // 39: kith.v1.ListUsageRequest
-	(*AuditUsageRequest)(nil),        // 40: kith.v1.AuditUsageRequest
-	(*ListUsageResponse)(nil),        // 41: kith.v1.ListUsageResponse
-	(*UseItem)(nil),                  // 42: kith.v1.UseItem
-	(*AdmitQuestionRequest)(nil),     // 43: kith.v1.AdmitQuestionRequest
-	(*AdmitQuestionResponse)(nil),    // 44: kith.v1.AdmitQuestionResponse
-	(*RecordOutcomeRequest)(nil),     // 45: kith.v1.RecordOutcomeRequest
-	(*RecordOutcomeResponse)(nil),    // 46: kith.v1.RecordOutcomeResponse
-	(*IsQuestionOpenRequest)(nil),    // 47: kith.v1.IsQuestionOpenRequest
-	(*IsQuestionOpenResponse)(nil),   // 48: kith.v1.IsQuestionOpenResponse
-	(*ReadPassagesRequest)(nil),      // 49: kith.v1.ReadPassagesRequest
-	(*ReadPassagesResponse)(nil),     // 50: kith.v1.ReadPassagesResponse
-	(*Passage)(nil),                  // 51: kith.v1.Passage
-	(*PassageDate)(nil),              // 52: kith.v1.PassageDate
-	(*AllowsShowingRequest)(nil),     // 53: kith.v1.AllowsShowingRequest
-	(*AllowsShowingResponse)(nil),    // 54: kith.v1.AllowsShowingResponse
-	(*AssistantHistoryRequest)(nil),  // 55: kith.v1.AssistantHistoryRequest
-	(*AssistantHistoryResponse)(nil), // 56: kith.v1.AssistantHistoryResponse
-	(*HistoryTurn)(nil),              // 57: kith.v1.HistoryTurn
-	(*WaitingAnswersRequest)(nil),    // 58: kith.v1.WaitingAnswersRequest
-	(*WaitingAnswersResponse)(nil),   // 59: kith.v1.WaitingAnswersResponse
-	(*AnswerEndingRequest)(nil),      // 60: kith.v1.AnswerEndingRequest
-	(*AnswerEndingResponse)(nil),     // 61: kith.v1.AnswerEndingResponse
-	(*BeginAnswerRequest)(nil),       // 62: kith.v1.BeginAnswerRequest
-	(*BeginAnswerResponse)(nil),      // 63: kith.v1.BeginAnswerResponse
-	(*WriteAnswerRequest)(nil),       // 64: kith.v1.WriteAnswerRequest
-	(*WriteAnswerResponse)(nil),      // 65: kith.v1.WriteAnswerResponse
-	(*AbortAnswerRequest)(nil),       // 66: kith.v1.AbortAnswerRequest
-	(*AbortAnswerResponse)(nil),      // 67: kith.v1.AbortAnswerResponse
-	(*ForgetAnswersRequest)(nil),     // 68: kith.v1.ForgetAnswersRequest
-	(*ForgetAnswersResponse)(nil),    // 69: kith.v1.ForgetAnswersResponse
-	(*RetryStalledRequest)(nil),      // 70: kith.v1.RetryStalledRequest
-	(*RetryStalledResponse)(nil),     // 71: kith.v1.RetryStalledResponse
-	(Generated_Ending)(0),            // 72: kith.v1.Generated.Ending
+	(OpenAnswerItem_Writer)(0),       // 0: kith.v1.OpenAnswerItem.Writer
+	(ToolCall_State)(0),              // 1: kith.v1.ToolCall.State
+	(Grant_Scope)(0),                 // 2: kith.v1.Grant.Scope
+	(AnswerReceipt_Field)(0),         // 3: kith.v1.AnswerReceipt.Field
+	(*ListAssistantsRequest)(nil),    // 4: kith.v1.ListAssistantsRequest
+	(*ListAssistantsResponse)(nil),   // 5: kith.v1.ListAssistantsResponse
+	(*AssistantItem)(nil),            // 6: kith.v1.AssistantItem
+	(*OpenAnswersRequest)(nil),       // 7: kith.v1.OpenAnswersRequest
+	(*OpenAnswersResponse)(nil),      // 8: kith.v1.OpenAnswersResponse
+	(*OpenAnswerItem)(nil),           // 9: kith.v1.OpenAnswerItem
+	(*AnswerTextRequest)(nil),        // 10: kith.v1.AnswerTextRequest
+	(*AnswerTextResponse)(nil),       // 11: kith.v1.AnswerTextResponse
+	(*AnswerReceiptRequest)(nil),     // 12: kith.v1.AnswerReceiptRequest
+	(*StopAnswerRequest)(nil),        // 13: kith.v1.StopAnswerRequest
+	(*StopAnswerResponse)(nil),       // 14: kith.v1.StopAnswerResponse
+	(*ConfirmToolCallRequest)(nil),   // 15: kith.v1.ConfirmToolCallRequest
+	(*ConfirmToolCallResponse)(nil),  // 16: kith.v1.ConfirmToolCallResponse
+	(*ToolCall)(nil),                 // 17: kith.v1.ToolCall
+	(*AnswerPending)(nil),            // 18: kith.v1.AnswerPending
+	(*AnswerChunk)(nil),              // 19: kith.v1.AnswerChunk
+	(*AnswerChanged)(nil),            // 20: kith.v1.AnswerChanged
+	(*AnswerEnded)(nil),              // 21: kith.v1.AnswerEnded
+	(*GrantsChanged)(nil),            // 22: kith.v1.GrantsChanged
+	(*Grant)(nil),                    // 23: kith.v1.Grant
+	(*AnswerSource)(nil),             // 24: kith.v1.AnswerSource
+	(*CheckGrantRequest)(nil),        // 25: kith.v1.CheckGrantRequest
+	(*CheckGrantResponse)(nil),       // 26: kith.v1.CheckGrantResponse
+	(*GrantRequest)(nil),             // 27: kith.v1.GrantRequest
+	(*GrantResponse)(nil),            // 28: kith.v1.GrantResponse
+	(*RevokeGrantRequest)(nil),       // 29: kith.v1.RevokeGrantRequest
+	(*RevokeGrantResponse)(nil),      // 30: kith.v1.RevokeGrantResponse
+	(*ListGrantsRequest)(nil),        // 31: kith.v1.ListGrantsRequest
+	(*ListGrantsResponse)(nil),       // 32: kith.v1.ListGrantsResponse
+	(*AnswerReceipt)(nil),            // 33: kith.v1.AnswerReceipt
+	(*QuotedAuthor)(nil),             // 34: kith.v1.QuotedAuthor
+	(*AuthorAllowsResponse)(nil),     // 35: kith.v1.AuthorAllowsResponse
+	(*OpenAnswer)(nil),               // 36: kith.v1.OpenAnswer
+	(*AnswerPart)(nil),               // 37: kith.v1.AnswerPart
+	(*OpenQuestion)(nil),             // 38: kith.v1.OpenQuestion
+	(*QuestionQuota)(nil),            // 39: kith.v1.QuestionQuota
+	(*AssistantUse)(nil),             // 40: kith.v1.AssistantUse
+	(*UseTexts)(nil),                 // 41: kith.v1.UseTexts
+	(*KeptQuestion)(nil),             // 42: kith.v1.KeptQuestion
+	(*ForgetUseTextsRequest)(nil),    // 43: kith.v1.ForgetUseTextsRequest
+	(*ForgetUseTextsResponse)(nil),   // 44: kith.v1.ForgetUseTextsResponse
+	(*ListUsageRequest)(nil),         // 45: kith.v1.ListUsageRequest
+	(*AuditUsageRequest)(nil),        // 46: kith.v1.AuditUsageRequest
+	(*ListUsageResponse)(nil),        // 47: kith.v1.ListUsageResponse
+	(*UseItem)(nil),                  // 48: kith.v1.UseItem
+	(*AdmitQuestionRequest)(nil),     // 49: kith.v1.AdmitQuestionRequest
+	(*AdmitQuestionResponse)(nil),    // 50: kith.v1.AdmitQuestionResponse
+	(*RecordOutcomeRequest)(nil),     // 51: kith.v1.RecordOutcomeRequest
+	(*RecordOutcomeResponse)(nil),    // 52: kith.v1.RecordOutcomeResponse
+	(*IsQuestionOpenRequest)(nil),    // 53: kith.v1.IsQuestionOpenRequest
+	(*IsQuestionOpenResponse)(nil),   // 54: kith.v1.IsQuestionOpenResponse
+	(*ReadPassagesRequest)(nil),      // 55: kith.v1.ReadPassagesRequest
+	(*ReadPassagesResponse)(nil),     // 56: kith.v1.ReadPassagesResponse
+	(*Passage)(nil),                  // 57: kith.v1.Passage
+	(*PassageDate)(nil),              // 58: kith.v1.PassageDate
+	(*AllowsShowingRequest)(nil),     // 59: kith.v1.AllowsShowingRequest
+	(*AllowsShowingResponse)(nil),    // 60: kith.v1.AllowsShowingResponse
+	(*AssistantHistoryRequest)(nil),  // 61: kith.v1.AssistantHistoryRequest
+	(*AssistantHistoryResponse)(nil), // 62: kith.v1.AssistantHistoryResponse
+	(*HistoryTurn)(nil),              // 63: kith.v1.HistoryTurn
+	(*WaitingAnswersRequest)(nil),    // 64: kith.v1.WaitingAnswersRequest
+	(*WaitingAnswersResponse)(nil),   // 65: kith.v1.WaitingAnswersResponse
+	(*AnswerEndingRequest)(nil),      // 66: kith.v1.AnswerEndingRequest
+	(*AnswerEndingResponse)(nil),     // 67: kith.v1.AnswerEndingResponse
+	(*BeginAnswerRequest)(nil),       // 68: kith.v1.BeginAnswerRequest
+	(*BeginAnswerResponse)(nil),      // 69: kith.v1.BeginAnswerResponse
+	(*WriteAnswerRequest)(nil),       // 70: kith.v1.WriteAnswerRequest
+	(*WriteAnswerResponse)(nil),      // 71: kith.v1.WriteAnswerResponse
+	(*RecordToolCallRequest)(nil),    // 72: kith.v1.RecordToolCallRequest
+	(*RecordToolCallResponse)(nil),   // 73: kith.v1.RecordToolCallResponse
+	(*AbortAnswerRequest)(nil),       // 74: kith.v1.AbortAnswerRequest
+	(*AbortAnswerResponse)(nil),      // 75: kith.v1.AbortAnswerResponse
+	(*ForgetAnswersRequest)(nil),     // 76: kith.v1.ForgetAnswersRequest
+	(*ForgetAnswersResponse)(nil),    // 77: kith.v1.ForgetAnswersResponse
+	(*RetryStalledRequest)(nil),      // 78: kith.v1.RetryStalledRequest
+	(*RetryStalledResponse)(nil),     // 79: kith.v1.RetryStalledResponse
+	(*TextEntity)(nil),               // 80: kith.v1.TextEntity
+	(Generated_Ending)(0),            // 81: kith.v1.Generated.Ending
 }
 var file_actors_feature_automation_assistants_assistants_proto_depIdxs = []int32{
-	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
-	0,  // 1: kith.v1.AssistantItem.scopes:type_name -> kith.v1.Grant.Scope
-	7,  // 2: kith.v1.OpenAnswersResponse.answers:type_name -> kith.v1.OpenAnswerItem
-	0,  // 3: kith.v1.Grant.scope:type_name -> kith.v1.Grant.Scope
-	18, // 4: kith.v1.Grant.messages:type_name -> kith.v1.AnswerSource
-	0,  // 5: kith.v1.GrantRequest.scope:type_name -> kith.v1.Grant.Scope
-	18, // 6: kith.v1.GrantRequest.messages:type_name -> kith.v1.AnswerSource
-	17, // 7: kith.v1.GrantResponse.grant:type_name -> kith.v1.Grant
-	17, // 8: kith.v1.ListGrantsResponse.grants:type_name -> kith.v1.Grant
-	18, // 9: kith.v1.AnswerReceipt.sources:type_name -> kith.v1.AnswerSource
-	1,  // 10: kith.v1.AnswerReceipt.fields:type_name -> kith.v1.AnswerReceipt.Field
-	28, // 11: kith.v1.AnswerReceipt.authors:type_name -> kith.v1.QuotedAuthor
-	17, // 12: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
-	0,  // 13: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
-	1,  // 14: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
-	72, // 15: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
-	42, // 16: kith.v1.ListUsageResponse.uses:type_name -> kith.v1.UseItem
-	34, // 17: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
-	35, // 18: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
-	72, // 19: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
-	17, // 20: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
-	34, // 21: kith.v1.RecordOutcomeRequest.outcome:type_name -> kith.v1.AssistantUse
-	35, // 22: kith.v1.RecordOutcomeRequest.texts:type_name -> kith.v1.UseTexts
-	51, // 23: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
-	52, // 24: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
-	28, // 25: kith.v1.Passage.authors:type_name -> kith.v1.QuotedAuthor
-	57, // 26: kith.v1.AssistantHistoryResponse.turns:type_name -> kith.v1.HistoryTurn
-	28, // 27: kith.v1.AssistantHistoryResponse.authors:type_name -> kith.v1.QuotedAuthor
-	28, // 28: kith.v1.HistoryTurn.authors:type_name -> kith.v1.QuotedAuthor
-	72, // 29: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
-	27, // 30: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
-	72, // 31: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
-	2,  // 32: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
-	5,  // 33: kith.v1.Assistants.OpenAnswers:input_type -> kith.v1.OpenAnswersRequest
-	8,  // 34: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
-	10, // 35: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
-	11, // 36: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
-	21, // 37: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
-	19, // 38: kith.v1.Assistants.CheckGrant:input_type -> kith.v1.CheckGrantRequest
-	23, // 39: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
-	25, // 40: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
-	39, // 41: kith.v1.Assistants.Usage:input_type -> kith.v1.ListUsageRequest
-	40, // 42: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsageRequest
-	43, // 43: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
-	45, // 44: kith.v1.Assistants.RecordOutcome:input_type -> kith.v1.RecordOutcomeRequest
-	47, // 45: kith.v1.Assistants.IsQuestionOpen:input_type -> kith.v1.IsQuestionOpenRequest
-	37, // 46: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
-	49, // 47: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
-	53, // 48: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
-	28, // 49: kith.v1.Assistants.AuthorAllows:input_type -> kith.v1.QuotedAuthor
-	55, // 50: kith.v1.Assistants.History:input_type -> kith.v1.AssistantHistoryRequest
-	58, // 51: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
-	60, // 52: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
-	62, // 53: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
-	64, // 54: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
-	66, // 55: kith.v1.Assistants.Abort:input_type -> kith.v1.AbortAnswerRequest
-	68, // 56: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
-	70, // 57: kith.v1.Assistants.RetryStalled:input_type -> kith.v1.RetryStalledRequest
-	3,  // 58: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
-	6,  // 59: kith.v1.Assistants.OpenAnswers:output_type -> kith.v1.OpenAnswersResponse
-	9,  // 60: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
-	27, // 61: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
-	12, // 62: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
-	22, // 63: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
-	20, // 64: kith.v1.Assistants.CheckGrant:output_type -> kith.v1.CheckGrantResponse
-	24, // 65: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
-	26, // 66: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
-	41, // 67: kith.v1.Assistants.Usage:output_type -> kith.v1.ListUsageResponse
-	41, // 68: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsageResponse
-	44, // 69: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
-	46, // 70: kith.v1.Assistants.RecordOutcome:output_type -> kith.v1.RecordOutcomeResponse
-	48, // 71: kith.v1.Assistants.IsQuestionOpen:output_type -> kith.v1.IsQuestionOpenResponse
-	38, // 72: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
-	50, // 73: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
-	54, // 74: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
-	29, // 75: kith.v1.Assistants.AuthorAllows:output_type -> kith.v1.AuthorAllowsResponse
-	56, // 76: kith.v1.Assistants.History:output_type -> kith.v1.AssistantHistoryResponse
-	59, // 77: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
-	61, // 78: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
-	63, // 79: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
-	65, // 80: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
-	67, // 81: kith.v1.Assistants.Abort:output_type -> kith.v1.AbortAnswerResponse
-	69, // 82: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
-	71, // 83: kith.v1.Assistants.RetryStalled:output_type -> kith.v1.RetryStalledResponse
-	58, // [58:84] is the sub-list for method output_type
-	32, // [32:58] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	6,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
+	2,  // 1: kith.v1.AssistantItem.scopes:type_name -> kith.v1.Grant.Scope
+	9,  // 2: kith.v1.OpenAnswersResponse.answers:type_name -> kith.v1.OpenAnswerItem
+	0,  // 3: kith.v1.OpenAnswerItem.writer:type_name -> kith.v1.OpenAnswerItem.Writer
+	17, // 4: kith.v1.OpenAnswerItem.tool_calls:type_name -> kith.v1.ToolCall
+	80, // 5: kith.v1.AnswerTextResponse.entities:type_name -> kith.v1.TextEntity
+	1,  // 6: kith.v1.ToolCall.state:type_name -> kith.v1.ToolCall.State
+	80, // 7: kith.v1.AnswerChunk.entities:type_name -> kith.v1.TextEntity
+	2,  // 8: kith.v1.Grant.scope:type_name -> kith.v1.Grant.Scope
+	24, // 9: kith.v1.Grant.messages:type_name -> kith.v1.AnswerSource
+	2,  // 10: kith.v1.GrantRequest.scope:type_name -> kith.v1.Grant.Scope
+	24, // 11: kith.v1.GrantRequest.messages:type_name -> kith.v1.AnswerSource
+	23, // 12: kith.v1.GrantResponse.grant:type_name -> kith.v1.Grant
+	23, // 13: kith.v1.ListGrantsResponse.grants:type_name -> kith.v1.Grant
+	24, // 14: kith.v1.AnswerReceipt.sources:type_name -> kith.v1.AnswerSource
+	3,  // 15: kith.v1.AnswerReceipt.fields:type_name -> kith.v1.AnswerReceipt.Field
+	34, // 16: kith.v1.AnswerReceipt.authors:type_name -> kith.v1.QuotedAuthor
+	17, // 17: kith.v1.AnswerReceipt.tool_calls:type_name -> kith.v1.ToolCall
+	0,  // 18: kith.v1.OpenAnswer.writer:type_name -> kith.v1.OpenAnswerItem.Writer
+	81, // 19: kith.v1.OpenAnswer.ending:type_name -> kith.v1.Generated.Ending
+	23, // 20: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
+	2,  // 21: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
+	3,  // 22: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
+	81, // 23: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
+	33, // 24: kith.v1.AssistantUse.receipt:type_name -> kith.v1.AnswerReceipt
+	24, // 25: kith.v1.AssistantUse.sent:type_name -> kith.v1.AnswerSource
+	48, // 26: kith.v1.ListUsageResponse.uses:type_name -> kith.v1.UseItem
+	40, // 27: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
+	41, // 28: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
+	81, // 29: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
+	23, // 30: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
+	40, // 31: kith.v1.RecordOutcomeRequest.outcome:type_name -> kith.v1.AssistantUse
+	41, // 32: kith.v1.RecordOutcomeRequest.texts:type_name -> kith.v1.UseTexts
+	57, // 33: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
+	58, // 34: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
+	34, // 35: kith.v1.Passage.authors:type_name -> kith.v1.QuotedAuthor
+	63, // 36: kith.v1.AssistantHistoryResponse.turns:type_name -> kith.v1.HistoryTurn
+	34, // 37: kith.v1.AssistantHistoryResponse.authors:type_name -> kith.v1.QuotedAuthor
+	34, // 38: kith.v1.HistoryTurn.authors:type_name -> kith.v1.QuotedAuthor
+	81, // 39: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
+	33, // 40: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
+	81, // 41: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
+	17, // 42: kith.v1.RecordToolCallRequest.call:type_name -> kith.v1.ToolCall
+	17, // 43: kith.v1.RecordToolCallResponse.call:type_name -> kith.v1.ToolCall
+	4,  // 44: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
+	7,  // 45: kith.v1.Assistants.OpenAnswers:input_type -> kith.v1.OpenAnswersRequest
+	10, // 46: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
+	12, // 47: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
+	13, // 48: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
+	15, // 49: kith.v1.Assistants.Confirm:input_type -> kith.v1.ConfirmToolCallRequest
+	27, // 50: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
+	25, // 51: kith.v1.Assistants.CheckGrant:input_type -> kith.v1.CheckGrantRequest
+	29, // 52: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
+	31, // 53: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
+	45, // 54: kith.v1.Assistants.Usage:input_type -> kith.v1.ListUsageRequest
+	46, // 55: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsageRequest
+	49, // 56: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
+	51, // 57: kith.v1.Assistants.RecordOutcome:input_type -> kith.v1.RecordOutcomeRequest
+	53, // 58: kith.v1.Assistants.IsQuestionOpen:input_type -> kith.v1.IsQuestionOpenRequest
+	43, // 59: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
+	55, // 60: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
+	59, // 61: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
+	34, // 62: kith.v1.Assistants.AuthorAllows:input_type -> kith.v1.QuotedAuthor
+	61, // 63: kith.v1.Assistants.History:input_type -> kith.v1.AssistantHistoryRequest
+	64, // 64: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
+	66, // 65: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
+	68, // 66: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
+	70, // 67: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
+	72, // 68: kith.v1.Assistants.RecordCall:input_type -> kith.v1.RecordToolCallRequest
+	74, // 69: kith.v1.Assistants.Abort:input_type -> kith.v1.AbortAnswerRequest
+	76, // 70: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
+	78, // 71: kith.v1.Assistants.RetryStalled:input_type -> kith.v1.RetryStalledRequest
+	5,  // 72: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
+	8,  // 73: kith.v1.Assistants.OpenAnswers:output_type -> kith.v1.OpenAnswersResponse
+	11, // 74: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
+	33, // 75: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
+	14, // 76: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
+	16, // 77: kith.v1.Assistants.Confirm:output_type -> kith.v1.ConfirmToolCallResponse
+	28, // 78: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
+	26, // 79: kith.v1.Assistants.CheckGrant:output_type -> kith.v1.CheckGrantResponse
+	30, // 80: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
+	32, // 81: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
+	47, // 82: kith.v1.Assistants.Usage:output_type -> kith.v1.ListUsageResponse
+	47, // 83: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsageResponse
+	50, // 84: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
+	52, // 85: kith.v1.Assistants.RecordOutcome:output_type -> kith.v1.RecordOutcomeResponse
+	54, // 86: kith.v1.Assistants.IsQuestionOpen:output_type -> kith.v1.IsQuestionOpenResponse
+	44, // 87: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
+	56, // 88: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
+	60, // 89: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
+	35, // 90: kith.v1.Assistants.AuthorAllows:output_type -> kith.v1.AuthorAllowsResponse
+	62, // 91: kith.v1.Assistants.History:output_type -> kith.v1.AssistantHistoryResponse
+	65, // 92: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
+	67, // 93: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
+	69, // 94: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
+	71, // 95: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
+	73, // 96: kith.v1.Assistants.RecordCall:output_type -> kith.v1.RecordToolCallResponse
+	75, // 97: kith.v1.Assistants.Abort:output_type -> kith.v1.AbortAnswerResponse
+	77, // 98: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
+	79, // 99: kith.v1.Assistants.RetryStalled:output_type -> kith.v1.RetryStalledResponse
+	72, // [72:100] is the sub-list for method output_type
+	44, // [44:72] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_automation_assistants_assistants_proto_init() }
@@ -5016,8 +5798,8 @@ func file_actors_feature_automation_assistants_assistants_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_assistants_assistants_proto_rawDesc), len(file_actors_feature_automation_assistants_assistants_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   70,
+			NumEnums:      4,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

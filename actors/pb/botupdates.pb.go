@@ -24,21 +24,22 @@ const (
 type BotUpdate_Kind int32
 
 const (
-	BotUpdate_KIND_UNSPECIFIED    BotUpdate_Kind = 0
-	BotUpdate_MESSAGE             BotUpdate_Kind = 1
-	BotUpdate_EDITED_MESSAGE      BotUpdate_Kind = 2
-	BotUpdate_CHANNEL_POST        BotUpdate_Kind = 3
-	BotUpdate_EDITED_CHANNEL_POST BotUpdate_Kind = 4
-	BotUpdate_MEMBERS_JOINED      BotUpdate_Kind = 5 // Delivered as a message with `new_chat_members`.
-	BotUpdate_MEMBER_LEFT         BotUpdate_Kind = 6 // Delivered as a message with `left_chat_member`.
-	BotUpdate_CALLBACK_QUERY      BotUpdate_Kind = 7
-	BotUpdate_MY_CHAT_MEMBER      BotUpdate_Kind = 8
-	BotUpdate_CHAT_JOIN_REQUEST   BotUpdate_Kind = 9
-	BotUpdate_POLL_ANSWER         BotUpdate_Kind = 10
-	BotUpdate_INLINE_QUERY        BotUpdate_Kind = 11
-	BotUpdate_SHIPPING_QUERY      BotUpdate_Kind = 12
-	BotUpdate_PRE_CHECKOUT_QUERY  BotUpdate_Kind = 13
-	BotUpdate_SUCCESSFUL_PAYMENT  BotUpdate_Kind = 14 // Delivered as a message with `successful_payment`.
+	BotUpdate_KIND_UNSPECIFIED           BotUpdate_Kind = 0
+	BotUpdate_MESSAGE                    BotUpdate_Kind = 1
+	BotUpdate_EDITED_MESSAGE             BotUpdate_Kind = 2
+	BotUpdate_CHANNEL_POST               BotUpdate_Kind = 3
+	BotUpdate_EDITED_CHANNEL_POST        BotUpdate_Kind = 4
+	BotUpdate_MEMBERS_JOINED             BotUpdate_Kind = 5 // Delivered as a message with `new_chat_members`.
+	BotUpdate_MEMBER_LEFT                BotUpdate_Kind = 6 // Delivered as a message with `left_chat_member`.
+	BotUpdate_CALLBACK_QUERY             BotUpdate_Kind = 7
+	BotUpdate_MY_CHAT_MEMBER             BotUpdate_Kind = 8
+	BotUpdate_CHAT_JOIN_REQUEST          BotUpdate_Kind = 9
+	BotUpdate_POLL_ANSWER                BotUpdate_Kind = 10
+	BotUpdate_INLINE_QUERY               BotUpdate_Kind = 11
+	BotUpdate_SHIPPING_QUERY             BotUpdate_Kind = 12
+	BotUpdate_PRE_CHECKOUT_QUERY         BotUpdate_Kind = 13
+	BotUpdate_SUCCESSFUL_PAYMENT         BotUpdate_Kind = 14 // Delivered as a message with `successful_payment`.
+	BotUpdate_STOPPED_MESSAGE_GENERATION BotUpdate_Kind = 15
 )
 
 // Enum value maps for BotUpdate_Kind.
@@ -59,23 +60,25 @@ var (
 		12: "SHIPPING_QUERY",
 		13: "PRE_CHECKOUT_QUERY",
 		14: "SUCCESSFUL_PAYMENT",
+		15: "STOPPED_MESSAGE_GENERATION",
 	}
 	BotUpdate_Kind_value = map[string]int32{
-		"KIND_UNSPECIFIED":    0,
-		"MESSAGE":             1,
-		"EDITED_MESSAGE":      2,
-		"CHANNEL_POST":        3,
-		"EDITED_CHANNEL_POST": 4,
-		"MEMBERS_JOINED":      5,
-		"MEMBER_LEFT":         6,
-		"CALLBACK_QUERY":      7,
-		"MY_CHAT_MEMBER":      8,
-		"CHAT_JOIN_REQUEST":   9,
-		"POLL_ANSWER":         10,
-		"INLINE_QUERY":        11,
-		"SHIPPING_QUERY":      12,
-		"PRE_CHECKOUT_QUERY":  13,
-		"SUCCESSFUL_PAYMENT":  14,
+		"KIND_UNSPECIFIED":           0,
+		"MESSAGE":                    1,
+		"EDITED_MESSAGE":             2,
+		"CHANNEL_POST":               3,
+		"EDITED_CHANNEL_POST":        4,
+		"MEMBERS_JOINED":             5,
+		"MEMBER_LEFT":                6,
+		"CALLBACK_QUERY":             7,
+		"MY_CHAT_MEMBER":             8,
+		"CHAT_JOIN_REQUEST":          9,
+		"POLL_ANSWER":                10,
+		"INLINE_QUERY":               11,
+		"SHIPPING_QUERY":             12,
+		"PRE_CHECKOUT_QUERY":         13,
+		"SUCCESSFUL_PAYMENT":         14,
+		"STOPPED_MESSAGE_GENERATION": 15,
 	}
 )
 
@@ -1241,6 +1244,7 @@ type BotUpdate struct {
 	PollOptions     []uint32               `protobuf:"varint,56,rep,packed,name=poll_options,json=pollOptions,proto3" json:"poll_options,omitempty"`       // The 1-based options of a vote. Empty if it was retracted.
 	OldStatus       BotUpdate_Status       `protobuf:"varint,10,opt,name=old_status,json=oldStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"old_status,omitempty"`
 	NewStatus       BotUpdate_Status       `protobuf:"varint,11,opt,name=new_status,json=newStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"new_status,omitempty"`
+	DraftId         int64                  `protobuf:"varint,12,opt,name=draft_id,json=draftId,proto3" json:"draft_id,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1373,6 +1377,13 @@ func (x *BotUpdate) GetNewStatus() BotUpdate_Status {
 	return BotUpdate_LEFT
 }
 
+func (x *BotUpdate) GetDraftId() int64 {
+	if x != nil {
+		return x.DraftId
+	}
+	return 0
+}
+
 var File_actors_feature_automation_botupdates_botupdates_proto protoreflect.FileDescriptor
 
 const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
@@ -1439,7 +1450,7 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\x0fmax_connections\x18\x03 \x01(\rR\x0emaxConnections\x12\"\n" +
 	"\rlast_error_at\x18\x04 \x01(\x03R\vlastErrorAt\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x05 \x01(\tR\tlastError:*\x9a\xb5\x18&\b\x92\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\x84\a\n" +
+	"last_error\x18\x05 \x01(\tR\tlastError:*\x9a\xb5\x18&\b\x92\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xbf\a\n" +
 	"\tBotUpdate\x12\x0e\n" +
 	"\x02id\x185 \x01(\x04R\x02id\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.kith.v1.BotUpdate.KindR\x04kind\x12\x0e\n" +
@@ -1457,7 +1468,8 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"old_status\x18\n" +
 	" \x01(\x0e2\x19.kith.v1.BotUpdate.StatusR\toldStatus\x128\n" +
 	"\n" +
-	"new_status\x18\v \x01(\x0e2\x19.kith.v1.BotUpdate.StatusR\tnewStatus\"\xb3\x02\n" +
+	"new_status\x18\v \x01(\x0e2\x19.kith.v1.BotUpdate.StatusR\tnewStatus\x12\x19\n" +
+	"\bdraft_id\x18\f \x01(\x03R\adraftId\"\xd3\x02\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aMESSAGE\x10\x01\x12\x12\n" +
@@ -1474,7 +1486,8 @@ const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\fINLINE_QUERY\x10\v\x12\x12\n" +
 	"\x0eSHIPPING_QUERY\x10\f\x12\x16\n" +
 	"\x12PRE_CHECKOUT_QUERY\x10\r\x12\x16\n" +
-	"\x12SUCCESSFUL_PAYMENT\x10\x0e\"=\n" +
+	"\x12SUCCESSFUL_PAYMENT\x10\x0e\x12\x1e\n" +
+	"\x1aSTOPPED_MESSAGE_GENERATION\x10\x0f\"=\n" +
 	"\x06Status\x12\b\n" +
 	"\x04LEFT\x10\x00\x12\n" +
 	"\n" +

@@ -438,6 +438,7 @@ func (m *BotUpdate) CloneVT() *BotUpdate {
 	r.InlineMessageId = m.InlineMessageId
 	r.OldStatus = m.OldStatus
 	r.NewStatus = m.NewStatus
+	r.DraftId = m.DraftId
 	if rhs := m.Members; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1531,6 +1532,11 @@ func (m *BotUpdate) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xa8
 	}
+	if m.DraftId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.DraftId))
+		i--
+		dAtA[i] = 0x60
+	}
 	if m.NewStatus != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NewStatus))
 		i--
@@ -2003,6 +2009,9 @@ func (m *BotUpdate) SizeVT() (n int) {
 	}
 	if m.NewStatus != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NewStatus))
+	}
+	if m.DraftId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.DraftId))
 	}
 	if m.Id != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Id))
@@ -4611,6 +4620,25 @@ func (m *BotUpdate) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.NewStatus |= BotUpdate_Status(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field DraftId", wireType)
+			}
+			m.DraftId = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.DraftId |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

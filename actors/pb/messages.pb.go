@@ -152,7 +152,7 @@ const (
 	Generated_ENDING_UNSPECIFIED Generated_Ending = 0
 	Generated_COMPLETE           Generated_Ending = 1
 	Generated_STOPPED            Generated_Ending = 2
-	Generated_SILENT             Generated_Ending = 3  // The model exceeded its `first_token_timeout` or `silence` timeout.
+	Generated_SILENT             Generated_Ending = 3  // The model exceeded its `first_token_timeout` or `silence` timeout, or a stream's writer went silent.
 	Generated_TOO_LONG           Generated_Ending = 4  // Generation reached the 30-minute limit.
 	Generated_TOO_LARGE          Generated_Ending = 5  // The answer reached 128 KB or the model's output limit.
 	Generated_FAILED             Generated_Ending = 6  // The model did not respond, or its response was interrupted.
@@ -5373,14 +5373,18 @@ func (x *Imported) GetForwardedFrom() string {
 
 // Generated marks a message that a language model wrote. Clients must label such messages.
 type Generated struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Provider      string                 `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
-	Model         string                 `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
-	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"` // Identifies the generated content. Forwarded copies have the same ID.
-	Ending        Generated_Ending       `protobuf:"varint,4,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`
-	Notice        bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"` // Whether the text is the server's English explanation of `ending`, rather than model output.
-	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`     // Whether the text is truncated. Assistants.Text returns the full answer.
-	Care          bool                   `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`     // The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies.
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Provider string                 `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
+	Model    string                 `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
+	Id       string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"` // Identifies the generated content. Forwarded copies have the same ID.
+	Ending   Generated_Ending       `protobuf:"varint,4,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`
+	Notice   bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"`     // Whether the text is the server's English explanation of `ending`, rather than model output.
+	More     bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`         // Whether the text is truncated. Assistants.Text returns the full answer.
+	Care     bool                   `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`         // The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies.
+	External bool                   `protobuf:"varint,8,opt,name=external,proto3" json:"external,omitempty"` // The app's own agent wrote the message, with the Streams service. It has no receipt.
+	// Whether an agent sent the message for its author. `provider` is then the agent's name, which nobody has verified. Show
+	// it as "via NAME". The message is not an assistant's answer, and an edit keeps the label.
+	Agent         bool `protobuf:"varint,9,opt,name=agent,proto3" json:"agent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5460,6 +5464,20 @@ func (x *Generated) GetMore() bool {
 func (x *Generated) GetCare() bool {
 	if x != nil {
 		return x.Care
+	}
+	return false
+}
+
+func (x *Generated) GetExternal() bool {
+	if x != nil {
+		return x.External
+	}
+	return false
+}
+
+func (x *Generated) GetAgent() bool {
+	if x != nil {
+		return x.Agent
 	}
 	return false
 }
@@ -6417,7 +6435,7 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x06author\x18\x02 \x01(\rR\x06author\x12\x1f\n" +
 	"\voriginal_at\x18\x03 \x01(\x03R\n" +
 	"originalAt\x12%\n" +
-	"\x0eforwarded_from\x18\x04 \x01(\tR\rforwardedFrom\"\xc3\x03\n" +
+	"\x0eforwarded_from\x18\x04 \x01(\tR\rforwardedFrom\"\xf5\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -6425,7 +6443,9 @@ const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\x06ending\x18\x04 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x16\n" +
 	"\x06notice\x18\x05 \x01(\bR\x06notice\x12\x12\n" +
 	"\x04more\x18\x06 \x01(\bR\x04more\x12\x12\n" +
-	"\x04care\x18\a \x01(\bR\x04care\"\x80\x02\n" +
+	"\x04care\x18\a \x01(\bR\x04care\x12\x1a\n" +
+	"\bexternal\x18\b \x01(\bR\bexternal\x12\x14\n" +
+	"\x05agent\x18\t \x01(\bR\x05agent\"\x80\x02\n" +
 	"\x06Ending\x12\x16\n" +
 	"\x12ENDING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bCOMPLETE\x10\x01\x12\v\n" +

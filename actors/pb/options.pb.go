@@ -717,6 +717,8 @@ type Op struct {
 	ExternalId string `protobuf:"bytes,41,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
 	// The API version that added `as_tenant`, if it is later than `since`.
 	AsTenantSince uint32 `protobuf:"varint,42,opt,name=as_tenant_since,json=asTenantSince,proto3" json:"as_tenant_since,omitempty"`
+	// The command carries a chunk of a streamed message. A server key has a separate, higher rate limit for it.
+	Streams       bool `protobuf:"varint,43,opt,name=streams,proto3" json:"streams,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -973,6 +975,13 @@ func (x *Op) GetAsTenantSince() uint32 {
 		return x.AsTenantSince
 	}
 	return 0
+}
+
+func (x *Op) GetStreams() bool {
+	if x != nil {
+		return x.Streams
+	}
+	return false
 }
 
 type EventType struct {
@@ -1516,7 +1525,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xdc\t\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf6\t\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1553,7 +1562,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x05needs\x18( \x03(\x0e2\x16.kith.v1.Op.PermissionR\x05needs\x12\x1f\n" +
 	"\vexternal_id\x18) \x01(\tR\n" +
 	"externalId\x12&\n" +
-	"\x0fas_tenant_since\x18* \x01(\rR\rasTenantSince\">\n" +
+	"\x0fas_tenant_since\x18* \x01(\rR\rasTenantSince\x12\x18\n" +
+	"\astreams\x18+ \x01(\bR\astreams\">\n" +
 	"\aLimited\x12\x17\n" +
 	"\x13LIMITED_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04DENY\x10\x01\x12\x10\n" +

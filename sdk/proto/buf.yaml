@@ -5,6 +5,12 @@ breaking:
   except:
     # The Go module's path changes when the project gets a public address. The path of version 1.0 was not installable.
     - FILE_SAME_GO_PACKAGE
+  ignore_only:
+    # BotDraftChanged was removed. See CHANGELOG.md.
+    FILE_NO_DELETE:
+      - kith/api/v1/botdrafts.proto
+    ENUM_VALUE_NO_DELETE:
+      - kith/api/v1/event_type.proto
 lint:
   use:
     - STANDARD

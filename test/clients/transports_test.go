@@ -273,6 +273,11 @@ var trials = []accessCase{
 	{"Assistants.Text", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Assistants.Receipt", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Assistants.Stop", of(object{"question": 3}), "ok ok ok not_found not_found"},
+	{"Assistants.Confirm", of(object{"question": 3, "call": 1}), "expired expired expired not_found not_found"},
+	// These need a server key.
+	{"Streams.Start", of(nil), "denied denied denied not_found not_found"},
+	{"Streams.Write", of(nil), "denied denied denied not_found not_found"},
+	{"Streams.Finish", of(nil), "denied denied denied not_found not_found"},
 	// This server has no assistant.
 	{
 		"Assistants.Grant",

@@ -75,23 +75,22 @@ func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
 	me := caller(1, ann)
 	s.enableAssistant("dev")
 	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
-	s.writeAnswer(conversationID, s.Send(me, conversationID, "why?"), strings.Repeat("because ", 150), 0)
+	s.writeAnswer(conversationID, s.Send(me, conversationID, "why?"), strings.Repeat("because ", 1500), pb.Generated_COMPLETE)
 	if got := s.copyForVerify(conversationID).verify(); got != "" {
 		t.Fatalf("Verify = %s, want nothing", got)
 	}
-	removed := 0
+	noticed := 0
 	for key := range s.rowsByKey() {
-		if table, _ := s.Registry.TableOf([]byte(key)); table == "OpenAnswer" || table == "AnswerPart" {
+		if table, _ := s.Registry.TableOf([]byte(key)); table == "AnswerPart" {
 			r := s.copyForVerify(conversationID)
 			r.rows.Commit([]entity.Write{{Key: []byte(key)}})
-			if !strings.Contains(r.verify(), "answer") {
-				t.Errorf("Verify = %q without a row of the table %s", r.verify(), table)
+			if strings.Contains(r.verify(), "answer") {
+				noticed++
 			}
-			removed++
 		}
 	}
-	if removed != 4 {
-		t.Errorf("the answer has %d rows, want its own and three parts", removed)
+	if noticed != 2 {
+		t.Errorf("Verify notices %d missing parts, want the two that precede another", noticed)
 	}
 }
 

@@ -100,7 +100,7 @@ func TestBotsInline_ThreeNodes(t *testing.T) {
 	_, chat := c.bot.startChat("cat")
 	device := first.connect(t, "cat", "phone")
 	c.bot.call("sendMessageDraft", `{"chat_id":%d,"draft_id":1,"text":"Otters are"}`, chat)
-	if got := nextEvent[pb.BotDraftChanged](t, first, device.signals).Text.GetText(); got != "Otters are" {
+	if got := nextEvent[pb.AnswerChunk](t, first, device.signals).Text; got != "Otters are" {
 		t.Errorf("draft = %q, want %q", got, "Otters are")
 	}
 }

@@ -42,9 +42,10 @@ type poolUse struct {
 
 // poolsTestedElsewhere names the test of each pool that no simple request reaches.
 var poolsTestedElsewhere = map[string]string{
-	"import_conversions": "TestImportConvert_SharesItsSlots",
-	"commands":           "TestAdmission_FloodLeavesRoomForOthers",
-	"push_streams":       "TestPool_MultiplexedAttemptsAreDividedAmongTenants",
+	"import_conversions":  "TestImportConvert_SharesItsSlots",
+	"commands":            "TestAdmission_FloodLeavesRoomForOthers",
+	"streamed_text_bytes": "TestPartialTexts_OneTenantCannotTakeAllMemory",
+	"push_streams":        "TestPool_MultiplexedAttemptsAreDividedAmongTenants",
 }
 
 // The test fails for a new pool until it is listed in poolFixture.uses.

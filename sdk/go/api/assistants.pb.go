@@ -23,6 +23,128 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// A Writer is the source of a streamed message.
+type OpenAnswerItem_Writer int32
+
+const (
+	// An assistant. The text is Markdown.
+	OpenAnswerItem_WRITER_UNSPECIFIED OpenAnswerItem_Writer = 0
+	// The Streams service. The text is Markdown.
+	OpenAnswerItem_SERVER_KEY OpenAnswerItem_Writer = 1
+	// A bot's draft, with `entities`. It ends without a message, and the bot sends its own.
+	OpenAnswerItem_BOT OpenAnswerItem_Writer = 2
+)
+
+// Enum value maps for OpenAnswerItem_Writer.
+var (
+	OpenAnswerItem_Writer_name = map[int32]string{
+		0: "WRITER_UNSPECIFIED",
+		1: "SERVER_KEY",
+		2: "BOT",
+	}
+	OpenAnswerItem_Writer_value = map[string]int32{
+		"WRITER_UNSPECIFIED": 0,
+		"SERVER_KEY":         1,
+		"BOT":                2,
+	}
+)
+
+func (x OpenAnswerItem_Writer) Enum() *OpenAnswerItem_Writer {
+	p := new(OpenAnswerItem_Writer)
+	*p = x
+	return p
+}
+
+func (x OpenAnswerItem_Writer) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OpenAnswerItem_Writer) Descriptor() protoreflect.EnumDescriptor {
+	return file_kith_api_v1_assistants_proto_enumTypes[0].Descriptor()
+}
+
+func (OpenAnswerItem_Writer) Type() protoreflect.EnumType {
+	return &file_kith_api_v1_assistants_proto_enumTypes[0]
+}
+
+func (x OpenAnswerItem_Writer) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OpenAnswerItem_Writer.Descriptor instead.
+func (OpenAnswerItem_Writer) EnumDescriptor() ([]byte, []int) {
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{5, 0}
+}
+
+type ToolCall_State int32
+
+const (
+	ToolCall_STATE_UNSPECIFIED ToolCall_State = 0
+	// The tool is not read-only, so the asker has 5 minutes to call Assistants.Confirm.
+	ToolCall_WAITING ToolCall_State = 1
+	ToolCall_RUNNING ToolCall_State = 2
+	ToolCall_DONE    ToolCall_State = 3
+	// The tool reported an error.
+	ToolCall_FAILED ToolCall_State = 4
+	// The asker declined the call. Nothing was sent.
+	ToolCall_DECLINED ToolCall_State = 5
+	// The asker did not decide in time, or before the answer ended. Nothing was sent.
+	ToolCall_EXPIRED ToolCall_State = 6
+	// No usable result arrived. The tool may have run.
+	ToolCall_INTERRUPTED ToolCall_State = 7
+)
+
+// Enum value maps for ToolCall_State.
+var (
+	ToolCall_State_name = map[int32]string{
+		0: "STATE_UNSPECIFIED",
+		1: "WAITING",
+		2: "RUNNING",
+		3: "DONE",
+		4: "FAILED",
+		5: "DECLINED",
+		6: "EXPIRED",
+		7: "INTERRUPTED",
+	}
+	ToolCall_State_value = map[string]int32{
+		"STATE_UNSPECIFIED": 0,
+		"WAITING":           1,
+		"RUNNING":           2,
+		"DONE":              3,
+		"FAILED":            4,
+		"DECLINED":          5,
+		"EXPIRED":           6,
+		"INTERRUPTED":       7,
+	}
+)
+
+func (x ToolCall_State) Enum() *ToolCall_State {
+	p := new(ToolCall_State)
+	*p = x
+	return p
+}
+
+func (x ToolCall_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ToolCall_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_kith_api_v1_assistants_proto_enumTypes[1].Descriptor()
+}
+
+func (ToolCall_State) Type() protoreflect.EnumType {
+	return &file_kith_api_v1_assistants_proto_enumTypes[1]
+}
+
+func (x ToolCall_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ToolCall_State.Descriptor instead.
+func (ToolCall_State) EnumDescriptor() ([]byte, []int) {
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{13, 0}
+}
+
 type Grant_Scope int32
 
 const (
@@ -70,11 +192,11 @@ func (x Grant_Scope) String() string {
 }
 
 func (Grant_Scope) Descriptor() protoreflect.EnumDescriptor {
-	return file_kith_api_v1_assistants_proto_enumTypes[0].Descriptor()
+	return file_kith_api_v1_assistants_proto_enumTypes[2].Descriptor()
 }
 
 func (Grant_Scope) Type() protoreflect.EnumType {
-	return &file_kith_api_v1_assistants_proto_enumTypes[0]
+	return &file_kith_api_v1_assistants_proto_enumTypes[2]
 }
 
 func (x Grant_Scope) Number() protoreflect.EnumNumber {
@@ -83,7 +205,7 @@ func (x Grant_Scope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Grant_Scope.Descriptor instead.
 func (Grant_Scope) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{15, 0}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{19, 0}
 }
 
 // A Field is a category of data that was sent to the model.
@@ -102,7 +224,8 @@ const (
 	AnswerReceipt_AREA            AnswerReceipt_Field = 6
 	AnswerReceipt_RECOMMENDATIONS AnswerReceipt_Field = 7
 	// The fact that the asker is a minor. Visible only to the asker.
-	AnswerReceipt_IS_MINOR AnswerReceipt_Field = 8
+	AnswerReceipt_IS_MINOR     AnswerReceipt_Field = 8
+	AnswerReceipt_TOOL_RESULTS AnswerReceipt_Field = 9
 )
 
 // Enum value maps for AnswerReceipt_Field.
@@ -117,6 +240,7 @@ var (
 		6: "AREA",
 		7: "RECOMMENDATIONS",
 		8: "IS_MINOR",
+		9: "TOOL_RESULTS",
 	}
 	AnswerReceipt_Field_value = map[string]int32{
 		"FIELD_UNSPECIFIED": 0,
@@ -128,6 +252,7 @@ var (
 		"AREA":              6,
 		"RECOMMENDATIONS":   7,
 		"IS_MINOR":          8,
+		"TOOL_RESULTS":      9,
 	}
 )
 
@@ -142,11 +267,11 @@ func (x AnswerReceipt_Field) String() string {
 }
 
 func (AnswerReceipt_Field) Descriptor() protoreflect.EnumDescriptor {
-	return file_kith_api_v1_assistants_proto_enumTypes[1].Descriptor()
+	return file_kith_api_v1_assistants_proto_enumTypes[3].Descriptor()
 }
 
 func (AnswerReceipt_Field) Type() protoreflect.EnumType {
-	return &file_kith_api_v1_assistants_proto_enumTypes[1]
+	return &file_kith_api_v1_assistants_proto_enumTypes[3]
 }
 
 func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
@@ -155,7 +280,7 @@ func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AnswerReceipt_Field.Descriptor instead.
 func (AnswerReceipt_Field) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{23, 0}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type ListAssistantsRequest struct {
@@ -467,16 +592,24 @@ func (x *OpenAnswersResponse) GetAnswers() []*OpenAnswerItem {
 
 type OpenAnswerItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The seq of the question.
+	// Identifies the answer. See AnswerPending.
 	Question uint64 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
-	// The assistant's user ID.
+	// The assistant's user ID. Empty for other writers.
 	Assistant string `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	// The asker's user ID. Empty if the caller cannot read the question.
+	// The asker's user ID. Empty if there is none, or if the caller cannot read the question.
 	Asker string `protobuf:"bytes,3,opt,name=asker,proto3" json:"asker,omitempty"`
-	// The current attempt, from 1 to 3. Zero if generation has not started.
+	// The current attempt, from 1. Zero if generation has not started.
 	Attempt uint32 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The length of the text so far, in UTF-16 code units.
-	Length        uint32 `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"`
+	Length uint32                `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"`
+	Writer OpenAnswerItem_Writer `protobuf:"varint,6,opt,name=writer,proto3,enum=kith.api.v1.OpenAnswerItem_Writer" json:"writer,omitempty"`
+	// The user ID of any kind of writer. Empty in a channel without signatures.
+	Author string `protobuf:"bytes,7,opt,name=author,proto3" json:"author,omitempty"`
+	// The seq of the message that is being answered, or zero.
+	ReplyTo uint64 `protobuf:"varint,8,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`
+	// Whether the caller may call Stop.
+	CanStop       bool        `protobuf:"varint,9,opt,name=can_stop,json=canStop,proto3" json:"can_stop,omitempty"`
+	ToolCalls     []*ToolCall `protobuf:"bytes,10,rep,name=tool_calls,json=toolCalls,proto3" json:"tool_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -544,6 +677,41 @@ func (x *OpenAnswerItem) GetLength() uint32 {
 		return x.Length
 	}
 	return 0
+}
+
+func (x *OpenAnswerItem) GetWriter() OpenAnswerItem_Writer {
+	if x != nil {
+		return x.Writer
+	}
+	return OpenAnswerItem_WRITER_UNSPECIFIED
+}
+
+func (x *OpenAnswerItem) GetAuthor() string {
+	if x != nil {
+		return x.Author
+	}
+	return ""
+}
+
+func (x *OpenAnswerItem) GetReplyTo() uint64 {
+	if x != nil {
+		return x.ReplyTo
+	}
+	return 0
+}
+
+func (x *OpenAnswerItem) GetCanStop() bool {
+	if x != nil {
+		return x.CanStop
+	}
+	return false
+}
+
+func (x *OpenAnswerItem) GetToolCalls() []*ToolCall {
+	if x != nil {
+		return x.ToolCalls
+	}
+	return nil
 }
 
 type AnswerTextRequest struct {
@@ -616,7 +784,9 @@ type AnswerTextResponse struct {
 	Offset uint32 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Text   string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	// If true, call again with the offset at which `text` ends.
-	More          bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
+	More bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
+	// For a bot's draft, the formatting of the whole text.
+	Entities      []*TextEntity `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -677,6 +847,13 @@ func (x *AnswerTextResponse) GetMore() bool {
 		return x.More
 	}
 	return false
+}
+
+func (x *AnswerTextResponse) GetEntities() []*TextEntity {
+	if x != nil {
+		return x.Entities
+	}
+	return nil
 }
 
 type AnswerReceiptRequest struct {
@@ -795,8 +972,9 @@ func (x *StopAnswerRequest) GetEpoch() string {
 }
 
 type StopAnswerResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The seq of an assistant's answer. Zero if it had already ended, and for other writers.
+	Seq           uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -838,13 +1016,230 @@ func (x *StopAnswerResponse) GetSeq() uint64 {
 	return 0
 }
 
-// AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
-// every 10 seconds while no text arrives.
+type ConfirmToolCallRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	// The seq of the question.
+	Question uint64 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	// The `number` of the ToolCall.
+	Call uint32 `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`
+	// If false, the tool is not called, and the model is told so.
+	Allow bool `protobuf:"varint,4,opt,name=allow,proto3" json:"allow,omitempty"`
+	// As in SendRequest.
+	Epoch         string `protobuf:"bytes,120,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmToolCallRequest) Reset() {
+	*x = ConfirmToolCallRequest{}
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmToolCallRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmToolCallRequest) ProtoMessage() {}
+
+func (x *ConfirmToolCallRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmToolCallRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmToolCallRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ConfirmToolCallRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ConfirmToolCallRequest) GetQuestion() uint64 {
+	if x != nil {
+		return x.Question
+	}
+	return 0
+}
+
+func (x *ConfirmToolCallRequest) GetCall() uint32 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *ConfirmToolCallRequest) GetAllow() bool {
+	if x != nil {
+		return x.Allow
+	}
+	return false
+}
+
+func (x *ConfirmToolCallRequest) GetEpoch() string {
+	if x != nil {
+		return x.Epoch
+	}
+	return ""
+}
+
+type ConfirmToolCallResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmToolCallResponse) Reset() {
+	*x = ConfirmToolCallResponse{}
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmToolCallResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmToolCallResponse) ProtoMessage() {}
+
+func (x *ConfirmToolCallResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmToolCallResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmToolCallResponse) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{12}
+}
+
+// A ToolCall is an assistant's call to a tool on one of the tenant's MCP servers. The server receives the arguments, the
+// asker's user ID, and the conversation's ID, external ID and custom type.
+type ToolCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The position among the answer's calls, from 1.
+	Number uint32 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// The name of the MCP server in the list of data processors.
+	Recipient string `protobuf:"bytes,2,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	// The tool's name.
+	Tool string `protobuf:"bytes,3,opt,name=tool,proto3" json:"tool,omitempty"`
+	// The tool's name for display.
+	Title string `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"`
+	// A JSON object, exactly as it is sent. Only the asker sees it.
+	Arguments string `protobuf:"bytes,5,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	// Whether the MCP server declares that the tool changes nothing.
+	ReadOnly      bool           `protobuf:"varint,6,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	State         ToolCall_State `protobuf:"varint,7,opt,name=state,proto3,enum=kith.api.v1.ToolCall_State" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ToolCall) Reset() {
+	*x = ToolCall{}
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ToolCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ToolCall) ProtoMessage() {}
+
+func (x *ToolCall) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ToolCall.ProtoReflect.Descriptor instead.
+func (*ToolCall) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ToolCall) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *ToolCall) GetRecipient() string {
+	if x != nil {
+		return x.Recipient
+	}
+	return ""
+}
+
+func (x *ToolCall) GetTool() string {
+	if x != nil {
+		return x.Tool
+	}
+	return ""
+}
+
+func (x *ToolCall) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *ToolCall) GetArguments() string {
+	if x != nil {
+		return x.Arguments
+	}
+	return ""
+}
+
+func (x *ToolCall) GetReadOnly() bool {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return false
+}
+
+func (x *ToolCall) GetState() ToolCall_State {
+	if x != nil {
+		return x.State
+	}
+	return ToolCall_STATE_UNSPECIFIED
+}
+
+// AnswerPending is sent to a conversation's members when a message starts to stream: an assistant is asked a question,
+// a server key calls Streams.Start, or a bot sends a draft. Assistants.OpenAnswers has the details. For an assistant, the
+// event is repeated every 10 seconds while no text arrives.
 type AnswerPending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The seq of the question.
+	// Identifies the answer. For an assistant it is the seq of the question, and otherwise the seq of this event.
 	Question uint64 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
-	// The assistant's user ID.
+	// The assistant's user ID. Empty for other writers.
 	Assistant     string `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -852,7 +1247,7 @@ type AnswerPending struct {
 
 func (x *AnswerPending) Reset() {
 	*x = AnswerPending{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[11]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +1259,7 @@ func (x *AnswerPending) String() string {
 func (*AnswerPending) ProtoMessage() {}
 
 func (x *AnswerPending) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[11]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +1272,7 @@ func (x *AnswerPending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPending.ProtoReflect.Descriptor instead.
 func (*AnswerPending) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{11}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AnswerPending) GetQuestion() uint64 {
@@ -895,22 +1290,25 @@ func (x *AnswerPending) GetAssistant() string {
 }
 
 // AnswerChunk streams the next piece of an answer to the conversation's members. If `attempt` has
-// increased, generation restarted after a failure, so discard the text received so far. If `offset` is
-// past the end of your text, a chunk was lost; call Assistants.Text to fill the gap.
+// increased, generation restarted or the text was rewritten, so discard the text received so far. If `offset` is
+// past the end of your text, a chunk was lost; call Assistants.Text to fill the gap. In a thread, chunks have no text,
+// so every chunk is such a gap.
 type AnswerChunk struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Question uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
 	Attempt  uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The position of `text` in the answer, in UTF-16 code units.
-	Offset        uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
-	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	Offset uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Text   string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	// For a bot's draft, if `text` is not empty: the formatting of the whole text.
+	Entities      []*TextEntity `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerChunk) Reset() {
 	*x = AnswerChunk{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[12]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1320,7 @@ func (x *AnswerChunk) String() string {
 func (*AnswerChunk) ProtoMessage() {}
 
 func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[12]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1333,7 @@ func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerChunk.ProtoReflect.Descriptor instead.
 func (*AnswerChunk) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AnswerChunk) GetQuestion() uint64 {
@@ -966,12 +1364,66 @@ func (x *AnswerChunk) GetText() string {
 	return ""
 }
 
+func (x *AnswerChunk) GetEntities() []*TextEntity {
+	if x != nil {
+		return x.Entities
+	}
+	return nil
+}
+
+// AnswerChanged is sent to the conversation's members when the tool calls of an answer in progress change. Call
+// Assistants.OpenAnswers again.
+type AnswerChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerChanged) Reset() {
+	*x = AnswerChanged{}
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerChanged) ProtoMessage() {}
+
+func (x *AnswerChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerChanged.ProtoReflect.Descriptor instead.
+func (*AnswerChanged) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *AnswerChanged) GetQuestion() uint64 {
+	if x != nil {
+		return x.Question
+	}
+	return 0
+}
+
 // AnswerEnded is sent to the conversation's members when an answer stops streaming. Discard the streamed
 // text and show the answer's message instead.
 type AnswerEnded struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Question uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
-	// The seq of the answer. Zero if the question was deleted, or the asker or assistant left.
+	// The seq of the message. Zero if there is none, for example because the question was deleted, or the asker or the
+	// writer left.
 	Answer        uint64 `protobuf:"varint,2,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -979,7 +1431,7 @@ type AnswerEnded struct {
 
 func (x *AnswerEnded) Reset() {
 	*x = AnswerEnded{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[13]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +1443,7 @@ func (x *AnswerEnded) String() string {
 func (*AnswerEnded) ProtoMessage() {}
 
 func (x *AnswerEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[13]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1456,7 @@ func (x *AnswerEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEnded.ProtoReflect.Descriptor instead.
 func (*AnswerEnded) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AnswerEnded) GetQuestion() uint64 {
@@ -1030,7 +1482,7 @@ type GrantsChanged struct {
 
 func (x *GrantsChanged) Reset() {
 	*x = GrantsChanged{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[14]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1494,7 @@ func (x *GrantsChanged) String() string {
 func (*GrantsChanged) ProtoMessage() {}
 
 func (x *GrantsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[14]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,14 +1507,14 @@ func (x *GrantsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantsChanged.ProtoReflect.Descriptor instead.
 func (*GrantsChanged) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{18}
 }
 
-// A Grant allows an assistant to read certain data when it answers the user.
+// A Grant allows an assistant to read certain data when it answers the user, or an agent to use a chat.
 type Grant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The assistant's user ID.
+	// The assistant's user ID, or the agent's ID.
 	Assistant      string      `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"`
 	Scope          Grant_Scope `protobuf:"varint,3,opt,name=scope,proto3,enum=kith.api.v1.Grant_Scope" json:"scope,omitempty"`
 	ConversationId uint64      `protobuf:"varint,4,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1076,14 +1528,16 @@ type Grant struct {
 	// When the grant expires, in Unix milliseconds.
 	Until int64 `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"`
 	// Whether the grant applies only to the next question.
-	Once          bool `protobuf:"varint,11,opt,name=once,proto3" json:"once,omitempty"`
+	Once bool `protobuf:"varint,11,opt,name=once,proto3" json:"once,omitempty"`
+	// Whether an agent may also send messages to the conversation.
+	Write         bool `protobuf:"varint,12,opt,name=write,proto3" json:"write,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[15]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1549,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[15]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1562,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{15}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Grant) GetId() uint64 {
@@ -1188,6 +1642,13 @@ func (x *Grant) GetOnce() bool {
 	return false
 }
 
+func (x *Grant) GetWrite() bool {
+	if x != nil {
+		return x.Write
+	}
+	return false
+}
+
 // An AnswerSource identifies a message that an assistant has read or may read.
 type AnswerSource struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1202,7 +1663,7 @@ type AnswerSource struct {
 
 func (x *AnswerSource) Reset() {
 	*x = AnswerSource{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[16]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1675,7 @@ func (x *AnswerSource) String() string {
 func (*AnswerSource) ProtoMessage() {}
 
 func (x *AnswerSource) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[16]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1688,7 @@ func (x *AnswerSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSource.ProtoReflect.Descriptor instead.
 func (*AnswerSource) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{16}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AnswerSource) GetConversationId() uint64 {
@@ -1284,7 +1745,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[17]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1757,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[17]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1770,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{17}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GrantRequest) GetAssistant() string {
@@ -1391,7 +1852,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[18]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1864,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[18]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1877,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{18}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GrantResponse) GetGrant() *Grant {
@@ -1436,7 +1897,7 @@ type RevokeGrantRequest struct {
 
 func (x *RevokeGrantRequest) Reset() {
 	*x = RevokeGrantRequest{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[19]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1909,7 @@ func (x *RevokeGrantRequest) String() string {
 func (*RevokeGrantRequest) ProtoMessage() {}
 
 func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[19]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1922,7 @@ func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantRequest.ProtoReflect.Descriptor instead.
 func (*RevokeGrantRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{19}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeGrantRequest) GetRequestId() string {
@@ -1486,7 +1947,7 @@ type RevokeGrantResponse struct {
 
 func (x *RevokeGrantResponse) Reset() {
 	*x = RevokeGrantResponse{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[20]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1959,7 @@ func (x *RevokeGrantResponse) String() string {
 func (*RevokeGrantResponse) ProtoMessage() {}
 
 func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[20]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1972,7 @@ func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantResponse.ProtoReflect.Descriptor instead.
 func (*RevokeGrantResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{20}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{24}
 }
 
 type ListGrantsRequest struct {
@@ -1522,7 +1983,7 @@ type ListGrantsRequest struct {
 
 func (x *ListGrantsRequest) Reset() {
 	*x = ListGrantsRequest{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[21]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1995,7 @@ func (x *ListGrantsRequest) String() string {
 func (*ListGrantsRequest) ProtoMessage() {}
 
 func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[21]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +2008,7 @@ func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsRequest.ProtoReflect.Descriptor instead.
 func (*ListGrantsRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{21}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{25}
 }
 
 type ListGrantsResponse struct {
@@ -1559,7 +2020,7 @@ type ListGrantsResponse struct {
 
 func (x *ListGrantsResponse) Reset() {
 	*x = ListGrantsResponse{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[22]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +2032,7 @@ func (x *ListGrantsResponse) String() string {
 func (*ListGrantsResponse) ProtoMessage() {}
 
 func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[22]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +2045,7 @@ func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsResponse.ProtoReflect.Descriptor instead.
 func (*ListGrantsResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{22}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListGrantsResponse) GetGrants() []*Grant {
@@ -1620,14 +2081,16 @@ type AnswerReceipt struct {
 	// Whether the answer used forwarded messages, directly or through earlier answers.
 	Forwarded bool `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
 	// The authors that the answer may quote. Never sent to clients.
-	Authors       []*QuotedAuthor `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`
+	Authors []*QuotedAuthor `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`
+	// The calls that the model requested, in all attempts.
+	ToolCalls     []*ToolCall `protobuf:"bytes,14,rep,name=tool_calls,json=toolCalls,proto3" json:"tool_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnswerReceipt) Reset() {
 	*x = AnswerReceipt{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[23]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +2102,7 @@ func (x *AnswerReceipt) String() string {
 func (*AnswerReceipt) ProtoMessage() {}
 
 func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[23]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +2115,7 @@ func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerReceipt.ProtoReflect.Descriptor instead.
 func (*AnswerReceipt) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{23}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AnswerReceipt) GetAsker() uint32 {
@@ -1746,6 +2209,13 @@ func (x *AnswerReceipt) GetAuthors() []*QuotedAuthor {
 	return nil
 }
 
+func (x *AnswerReceipt) GetToolCalls() []*ToolCall {
+	if x != nil {
+		return x.ToolCalls
+	}
+	return nil
+}
+
 // A QuotedAuthor refers to an author indirectly, so that it identifies no one after the author is erased.
 type QuotedAuthor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1762,7 +2232,7 @@ type QuotedAuthor struct {
 
 func (x *QuotedAuthor) Reset() {
 	*x = QuotedAuthor{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[24]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +2244,7 @@ func (x *QuotedAuthor) String() string {
 func (*QuotedAuthor) ProtoMessage() {}
 
 func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[24]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +2257,7 @@ func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotedAuthor.ProtoReflect.Descriptor instead.
 func (*QuotedAuthor) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{24}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *QuotedAuthor) GetConversationId() uint64 {
@@ -1818,32 +2288,40 @@ func (x *QuotedAuthor) GetSeqs() []uint64 {
 	return nil
 }
 
-// An AssistantUse is the usage record of one question.
+// An AssistantUse is the usage record of one question, or of one tool call of an agent.
 type AssistantUse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Unix milliseconds.
-	At        int64                 `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`
-	Assistant string                `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	Model     string                `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
-	ByApi     bool                  `protobuf:"varint,4,opt,name=by_api,json=byApi,proto3" json:"by_api,omitempty"`
-	Scopes    []Grant_Scope         `protobuf:"varint,5,rep,packed,name=scopes,proto3,enum=kith.api.v1.Grant_Scope" json:"scopes,omitempty"`
-	Fields    []AnswerReceipt_Field `protobuf:"varint,6,rep,packed,name=fields,proto3,enum=kith.api.v1.AnswerReceipt_Field" json:"fields,omitempty"`
-	Sources   uint32                `protobuf:"varint,7,opt,name=sources,proto3" json:"sources,omitempty"`
+	At int64 `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`
+	// The assistant's user ID, or the agent's ID.
+	Assistant string `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"`
+	// For an agent, its name.
+	Model   string                `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
+	ByApi   bool                  `protobuf:"varint,4,opt,name=by_api,json=byApi,proto3" json:"by_api,omitempty"`
+	Scopes  []Grant_Scope         `protobuf:"varint,5,rep,packed,name=scopes,proto3,enum=kith.api.v1.Grant_Scope" json:"scopes,omitempty"`
+	Fields  []AnswerReceipt_Field `protobuf:"varint,6,rep,packed,name=fields,proto3,enum=kith.api.v1.AnswerReceipt_Field" json:"fields,omitempty"`
+	Sources uint32                `protobuf:"varint,7,opt,name=sources,proto3" json:"sources,omitempty"`
 	// A keyed hash of the model's entire input.
 	Digest []byte `protobuf:"bytes,8,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Unspecified if the answer is in progress or was interrupted by a server failure.
 	Ending Generated_Ending `protobuf:"varint,9,opt,name=ending,proto3,enum=kith.api.v1.Generated_Ending" json:"ending,omitempty"`
 	// The moderation category, if the question or answer was blocked.
-	Verdict       string `protobuf:"bytes,10,opt,name=verdict,proto3" json:"verdict,omitempty"`
-	PromptTokens  uint32 `protobuf:"varint,11,opt,name=prompt_tokens,json=promptTokens,proto3" json:"prompt_tokens,omitempty"`
-	AnswerTokens  uint32 `protobuf:"varint,12,opt,name=answer_tokens,json=answerTokens,proto3" json:"answer_tokens,omitempty"`
+	Verdict      string `protobuf:"bytes,10,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	PromptTokens uint32 `protobuf:"varint,11,opt,name=prompt_tokens,json=promptTokens,proto3" json:"prompt_tokens,omitempty"`
+	AnswerTokens uint32 `protobuf:"varint,12,opt,name=answer_tokens,json=answerTokens,proto3" json:"answer_tokens,omitempty"`
+	// The tool that an agent called, such as "search_messages". `ending` is then COMPLETE, or REFUSED if the call failed.
+	AgentTool string `protobuf:"bytes,13,opt,name=agent_tool,json=agentTool,proto3" json:"agent_tool,omitempty"`
+	// What the agent's tool call returned.
+	Receipt *AnswerReceipt `protobuf:"bytes,14,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// The message that the agent's tool call sent.
+	Sent          *AnswerSource `protobuf:"bytes,15,opt,name=sent,proto3" json:"sent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AssistantUse) Reset() {
 	*x = AssistantUse{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[25]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2333,7 @@ func (x *AssistantUse) String() string {
 func (*AssistantUse) ProtoMessage() {}
 
 func (x *AssistantUse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[25]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2346,7 @@ func (x *AssistantUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantUse.ProtoReflect.Descriptor instead.
 func (*AssistantUse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{25}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AssistantUse) GetAt() int64 {
@@ -1955,6 +2433,27 @@ func (x *AssistantUse) GetAnswerTokens() uint32 {
 	return 0
 }
 
+func (x *AssistantUse) GetAgentTool() string {
+	if x != nil {
+		return x.AgentTool
+	}
+	return ""
+}
+
+func (x *AssistantUse) GetReceipt() *AnswerReceipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+func (x *AssistantUse) GetSent() *AnswerSource {
+	if x != nil {
+		return x.Sent
+	}
+	return nil
+}
+
 // UseTexts stores the text of a question and its answer under the same key as the usage record. It is
 // written only if the user has consented to "improve_assistants".
 type UseTexts struct {
@@ -1969,7 +2468,7 @@ type UseTexts struct {
 
 func (x *UseTexts) Reset() {
 	*x = UseTexts{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[26]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2480,7 @@ func (x *UseTexts) String() string {
 func (*UseTexts) ProtoMessage() {}
 
 func (x *UseTexts) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[26]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2493,7 @@ func (x *UseTexts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseTexts.ProtoReflect.Descriptor instead.
 func (*UseTexts) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{26}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UseTexts) GetQuestion() string {
@@ -2014,15 +2513,18 @@ func (x *UseTexts) GetAnswer() string {
 type ListUsageRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cursor from the previous page. Omit it for the first page.
-	Cursor        string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	Cursor string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Limit  uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// If set, only the records of this assistant or agent are returned. A page can then be short or empty, so keep paging
+	// until the cursor is empty.
+	Assistant     string `protobuf:"bytes,3,opt,name=assistant,proto3" json:"assistant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListUsageRequest) Reset() {
 	*x = ListUsageRequest{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[27]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2536,7 @@ func (x *ListUsageRequest) String() string {
 func (*ListUsageRequest) ProtoMessage() {}
 
 func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[27]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2549,7 @@ func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListUsageRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{27}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListUsageRequest) GetCursor() string {
@@ -2064,6 +2566,13 @@ func (x *ListUsageRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *ListUsageRequest) GetAssistant() string {
+	if x != nil {
+		return x.Assistant
+	}
+	return ""
+}
+
 type AuditUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2075,7 +2584,7 @@ type AuditUsageRequest struct {
 
 func (x *AuditUsageRequest) Reset() {
 	*x = AuditUsageRequest{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[28]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2596,7 @@ func (x *AuditUsageRequest) String() string {
 func (*AuditUsageRequest) ProtoMessage() {}
 
 func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[28]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2609,7 @@ func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditUsageRequest.ProtoReflect.Descriptor instead.
 func (*AuditUsageRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{28}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AuditUsageRequest) GetUserId() string {
@@ -2135,7 +2644,7 @@ type ListUsageResponse struct {
 
 func (x *ListUsageResponse) Reset() {
 	*x = ListUsageResponse{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[29]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2656,7 @@ func (x *ListUsageResponse) String() string {
 func (*ListUsageResponse) ProtoMessage() {}
 
 func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[29]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2669,7 @@ func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListUsageResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{29}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListUsageResponse) GetUses() []*UseItem {
@@ -2187,7 +2696,7 @@ type UseItem struct {
 
 func (x *UseItem) Reset() {
 	*x = UseItem{}
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[30]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2199,7 +2708,7 @@ func (x *UseItem) String() string {
 func (*UseItem) ProtoMessage() {}
 
 func (x *UseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_assistants_proto_msgTypes[30]
+	mi := &file_kith_api_v1_assistants_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2212,7 +2721,7 @@ func (x *UseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseItem.ProtoReflect.Descriptor instead.
 func (*UseItem) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{30}
+	return file_kith_api_v1_assistants_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UseItem) GetUse() *AssistantUse {
@@ -2256,22 +2765,35 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x12OpenAnswersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"L\n" +
 	"\x13OpenAnswersResponse\x125\n" +
-	"\aanswers\x18\x01 \x03(\v2\x1b.kith.api.v1.OpenAnswerItemR\aanswers\"\x92\x01\n" +
+	"\aanswers\x18\x01 \x03(\v2\x1b.kith.api.v1.OpenAnswerItemR\aanswers\"\x8d\x03\n" +
 	"\x0eOpenAnswerItem\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
 	"\x05asker\x18\x03 \x01(\tR\x05asker\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x16\n" +
-	"\x06length\x18\x05 \x01(\rR\x06length\"f\n" +
+	"\x06length\x18\x05 \x01(\rR\x06length\x12:\n" +
+	"\x06writer\x18\x06 \x01(\x0e2\".kith.api.v1.OpenAnswerItem.WriterR\x06writer\x12\x16\n" +
+	"\x06author\x18\a \x01(\tR\x06author\x12\x19\n" +
+	"\breply_to\x18\b \x01(\x04R\areplyTo\x12\x19\n" +
+	"\bcan_stop\x18\t \x01(\bR\acanStop\x124\n" +
+	"\n" +
+	"tool_calls\x18\n" +
+	" \x03(\v2\x15.kith.api.v1.ToolCallR\ttoolCalls\"9\n" +
+	"\x06Writer\x12\x16\n" +
+	"\x12WRITER_UNSPECIFIED\x10\x00\x12\x0e\n" +
+	"\n" +
+	"SERVER_KEY\x10\x01\x12\a\n" +
+	"\x03BOT\x10\x02\"f\n" +
 	"\x11AnswerTextRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\rR\x06offset\"n\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\"\xa3\x01\n" +
 	"\x12AnswerTextResponse\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04more\x18\x04 \x01(\bR\x04more\"Q\n" +
+	"\x04more\x18\x04 \x01(\bR\x04more\x123\n" +
+	"\bentities\x18\x05 \x03(\v2\x17.kith.api.v1.TextEntityR\bentities\"Q\n" +
 	"\x14AnswerReceiptRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"n\n" +
@@ -2280,19 +2802,47 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12\x14\n" +
 	"\x05epoch\x18x \x01(\tR\x05epoch\"&\n" +
 	"\x12StopAnswerResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"I\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x9d\x01\n" +
+	"\x16ConfirmToolCallRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12\x12\n" +
+	"\x04call\x18\x03 \x01(\rR\x04call\x12\x14\n" +
+	"\x05allow\x18\x04 \x01(\bR\x05allow\x12\x14\n" +
+	"\x05epoch\x18x \x01(\tR\x05epoch\"\x19\n" +
+	"\x17ConfirmToolCallResponse\"\xd4\x02\n" +
+	"\bToolCall\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\rR\x06number\x12\x1c\n" +
+	"\trecipient\x18\x02 \x01(\tR\trecipient\x12\x12\n" +
+	"\x04tool\x18\x03 \x01(\tR\x04tool\x12\x14\n" +
+	"\x05title\x18\x04 \x01(\tR\x05title\x12\x1c\n" +
+	"\targuments\x18\x05 \x01(\tR\targuments\x12\x1b\n" +
+	"\tread_only\x18\x06 \x01(\bR\breadOnly\x121\n" +
+	"\x05state\x18\a \x01(\x0e2\x1b.kith.api.v1.ToolCall.StateR\x05state\"z\n" +
+	"\x05State\x12\x15\n" +
+	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aWAITING\x10\x01\x12\v\n" +
+	"\aRUNNING\x10\x02\x12\b\n" +
+	"\x04DONE\x10\x03\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x04\x12\f\n" +
+	"\bDECLINED\x10\x05\x12\v\n" +
+	"\aEXPIRED\x10\x06\x12\x0f\n" +
+	"\vINTERRUPTED\x10\a\"I\n" +
 	"\rAnswerPending\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x1c\n" +
-	"\tassistant\x18\x02 \x01(\tR\tassistant\"o\n" +
+	"\tassistant\x18\x02 \x01(\tR\tassistant\"\xa4\x01\n" +
 	"\vAnswerChunk\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"A\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x123\n" +
+	"\bentities\x18\x05 \x03(\v2\x17.kith.api.v1.TextEntityR\bentities\"+\n" +
+	"\rAnswerChanged\x12\x1a\n" +
+	"\bquestion\x18\x01 \x01(\x04R\bquestion\"A\n" +
 	"\vAnswerEnded\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\x04R\x06answer\"\x0f\n" +
-	"\rGrantsChanged\"\xc0\x03\n" +
+	"\rGrantsChanged\"\xd6\x03\n" +
 	"\x05Grant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12.\n" +
@@ -2305,7 +2855,8 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\tlongitude\x18\t \x01(\x01R\tlongitude\x12\x14\n" +
 	"\x05until\x18\n" +
 	" \x01(\x03R\x05until\x12\x12\n" +
-	"\x04once\x18\v \x01(\bR\x04once\"g\n" +
+	"\x04once\x18\v \x01(\bR\x04once\x12\x14\n" +
+	"\x05write\x18\f \x01(\bR\x05write\"g\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fCONVERSATION\x10\x01\x12\f\n" +
@@ -2338,7 +2889,7 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x13RevokeGrantResponse\"\x13\n" +
 	"\x11ListGrantsRequest\"@\n" +
 	"\x12ListGrantsResponse\x12*\n" +
-	"\x06grants\x18\x01 \x03(\v2\x12.kith.api.v1.GrantR\x06grants\"\xbd\x04\n" +
+	"\x06grants\x18\x01 \x03(\v2\x12.kith.api.v1.GrantR\x06grants\"\x85\x05\n" +
 	"\rAnswerReceipt\x12\x14\n" +
 	"\x05asker\x18\x01 \x01(\rR\x05asker\x123\n" +
 	"\asources\x18\x02 \x03(\v2\x19.kith.api.v1.AnswerSourceR\asources\x128\n" +
@@ -2353,7 +2904,9 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	" \x03(\x04R\x06grants\x12\x1c\n" +
 	"\treviewers\x18\v \x03(\tR\treviewers\x12\x1c\n" +
 	"\tforwarded\x18\f \x01(\bR\tforwarded\x123\n" +
-	"\aauthors\x18\r \x03(\v2\x19.kith.api.v1.QuotedAuthorR\aauthors\"\x86\x01\n" +
+	"\aauthors\x18\r \x03(\v2\x19.kith.api.v1.QuotedAuthorR\aauthors\x124\n" +
+	"\n" +
+	"tool_calls\x18\x0e \x03(\v2\x15.kith.api.v1.ToolCallR\ttoolCalls\"\x98\x01\n" +
 	"\x05Field\x12\x15\n" +
 	"\x11FIELD_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bQUESTION\x10\x01\x12\b\n" +
@@ -2363,12 +2916,13 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bIS_MINOR\x10\b\"w\n" +
+	"\bIS_MINOR\x10\b\x12\x10\n" +
+	"\fTOOL_RESULTS\x10\t\"w\n" +
 	"\fQuotedAuthor\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
 	"\x04copy\x18\x03 \x01(\x04R\x04copy\x12\x12\n" +
-	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\"\xa2\x03\n" +
+	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\"\xa6\x04\n" +
 	"\fAssistantUse\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
@@ -2382,13 +2936,18 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\averdict\x18\n" +
 	" \x01(\tR\averdict\x12#\n" +
 	"\rprompt_tokens\x18\v \x01(\rR\fpromptTokens\x12#\n" +
-	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens\">\n" +
+	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens\x12\x1d\n" +
+	"\n" +
+	"agent_tool\x18\r \x01(\tR\tagentTool\x124\n" +
+	"\areceipt\x18\x0e \x01(\v2\x1a.kith.api.v1.AnswerReceiptR\areceipt\x12-\n" +
+	"\x04sent\x18\x0f \x01(\v2\x19.kith.api.v1.AnswerSourceR\x04sent\">\n" +
 	"\bUseTexts\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\tR\x06answer\"@\n" +
+	"\x06answer\x18\x02 \x01(\tR\x06answer\"^\n" +
 	"\x10ListUsageRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"Z\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1c\n" +
+	"\tassistant\x18\x03 \x01(\tR\tassistant\"Z\n" +
 	"\x11AuditUsageRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -2398,14 +2957,15 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"c\n" +
 	"\aUseItem\x12+\n" +
 	"\x03use\x18\x01 \x01(\v2\x19.kith.api.v1.AssistantUseR\x03use\x12+\n" +
-	"\x05texts\x18\x02 \x01(\v2\x15.kith.api.v1.UseTextsR\x05texts2\x92\x06\n" +
+	"\x05texts\x18\x02 \x01(\v2\x15.kith.api.v1.UseTextsR\x05texts2\xe8\x06\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\".kith.api.v1.ListAssistantsRequest\x1a#.kith.api.v1.ListAssistantsResponse\"\x03\x90\x02\x01\x12U\n" +
 	"\vOpenAnswers\x12\x1f.kith.api.v1.OpenAnswersRequest\x1a .kith.api.v1.OpenAnswersResponse\"\x03\x90\x02\x01\x12L\n" +
 	"\x04Text\x12\x1e.kith.api.v1.AnswerTextRequest\x1a\x1f.kith.api.v1.AnswerTextResponse\"\x03\x90\x02\x01\x12M\n" +
 	"\aReceipt\x12!.kith.api.v1.AnswerReceiptRequest\x1a\x1a.kith.api.v1.AnswerReceipt\"\x03\x90\x02\x01\x12G\n" +
-	"\x04Stop\x12\x1e.kith.api.v1.StopAnswerRequest\x1a\x1f.kith.api.v1.StopAnswerResponse\x12>\n" +
+	"\x04Stop\x12\x1e.kith.api.v1.StopAnswerRequest\x1a\x1f.kith.api.v1.StopAnswerResponse\x12T\n" +
+	"\aConfirm\x12#.kith.api.v1.ConfirmToolCallRequest\x1a$.kith.api.v1.ConfirmToolCallResponse\x12>\n" +
 	"\x05Grant\x12\x19.kith.api.v1.GrantRequest\x1a\x1a.kith.api.v1.GrantResponse\x12K\n" +
 	"\x06Revoke\x12\x1f.kith.api.v1.RevokeGrantRequest\x1a .kith.api.v1.RevokeGrantResponse\x12N\n" +
 	"\x06Grants\x12\x1e.kith.api.v1.ListGrantsRequest\x1a\x1f.kith.api.v1.ListGrantsResponse\"\x03\x90\x02\x01\x12K\n" +
@@ -2425,88 +2985,105 @@ func file_kith_api_v1_assistants_proto_rawDescGZIP() []byte {
 	return file_kith_api_v1_assistants_proto_rawDescData
 }
 
-var file_kith_api_v1_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_kith_api_v1_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_kith_api_v1_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_kith_api_v1_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_kith_api_v1_assistants_proto_goTypes = []any{
-	(Grant_Scope)(0),               // 0: kith.api.v1.Grant.Scope
-	(AnswerReceipt_Field)(0),       // 1: kith.api.v1.AnswerReceipt.Field
-	(*ListAssistantsRequest)(nil),  // 2: kith.api.v1.ListAssistantsRequest
-	(*ListAssistantsResponse)(nil), // 3: kith.api.v1.ListAssistantsResponse
-	(*AssistantItem)(nil),          // 4: kith.api.v1.AssistantItem
-	(*OpenAnswersRequest)(nil),     // 5: kith.api.v1.OpenAnswersRequest
-	(*OpenAnswersResponse)(nil),    // 6: kith.api.v1.OpenAnswersResponse
-	(*OpenAnswerItem)(nil),         // 7: kith.api.v1.OpenAnswerItem
-	(*AnswerTextRequest)(nil),      // 8: kith.api.v1.AnswerTextRequest
-	(*AnswerTextResponse)(nil),     // 9: kith.api.v1.AnswerTextResponse
-	(*AnswerReceiptRequest)(nil),   // 10: kith.api.v1.AnswerReceiptRequest
-	(*StopAnswerRequest)(nil),      // 11: kith.api.v1.StopAnswerRequest
-	(*StopAnswerResponse)(nil),     // 12: kith.api.v1.StopAnswerResponse
-	(*AnswerPending)(nil),          // 13: kith.api.v1.AnswerPending
-	(*AnswerChunk)(nil),            // 14: kith.api.v1.AnswerChunk
-	(*AnswerEnded)(nil),            // 15: kith.api.v1.AnswerEnded
-	(*GrantsChanged)(nil),          // 16: kith.api.v1.GrantsChanged
-	(*Grant)(nil),                  // 17: kith.api.v1.Grant
-	(*AnswerSource)(nil),           // 18: kith.api.v1.AnswerSource
-	(*GrantRequest)(nil),           // 19: kith.api.v1.GrantRequest
-	(*GrantResponse)(nil),          // 20: kith.api.v1.GrantResponse
-	(*RevokeGrantRequest)(nil),     // 21: kith.api.v1.RevokeGrantRequest
-	(*RevokeGrantResponse)(nil),    // 22: kith.api.v1.RevokeGrantResponse
-	(*ListGrantsRequest)(nil),      // 23: kith.api.v1.ListGrantsRequest
-	(*ListGrantsResponse)(nil),     // 24: kith.api.v1.ListGrantsResponse
-	(*AnswerReceipt)(nil),          // 25: kith.api.v1.AnswerReceipt
-	(*QuotedAuthor)(nil),           // 26: kith.api.v1.QuotedAuthor
-	(*AssistantUse)(nil),           // 27: kith.api.v1.AssistantUse
-	(*UseTexts)(nil),               // 28: kith.api.v1.UseTexts
-	(*ListUsageRequest)(nil),       // 29: kith.api.v1.ListUsageRequest
-	(*AuditUsageRequest)(nil),      // 30: kith.api.v1.AuditUsageRequest
-	(*ListUsageResponse)(nil),      // 31: kith.api.v1.ListUsageResponse
-	(*UseItem)(nil),                // 32: kith.api.v1.UseItem
-	(Generated_Ending)(0),          // 33: kith.api.v1.Generated.Ending
+	(OpenAnswerItem_Writer)(0),      // 0: kith.api.v1.OpenAnswerItem.Writer
+	(ToolCall_State)(0),             // 1: kith.api.v1.ToolCall.State
+	(Grant_Scope)(0),                // 2: kith.api.v1.Grant.Scope
+	(AnswerReceipt_Field)(0),        // 3: kith.api.v1.AnswerReceipt.Field
+	(*ListAssistantsRequest)(nil),   // 4: kith.api.v1.ListAssistantsRequest
+	(*ListAssistantsResponse)(nil),  // 5: kith.api.v1.ListAssistantsResponse
+	(*AssistantItem)(nil),           // 6: kith.api.v1.AssistantItem
+	(*OpenAnswersRequest)(nil),      // 7: kith.api.v1.OpenAnswersRequest
+	(*OpenAnswersResponse)(nil),     // 8: kith.api.v1.OpenAnswersResponse
+	(*OpenAnswerItem)(nil),          // 9: kith.api.v1.OpenAnswerItem
+	(*AnswerTextRequest)(nil),       // 10: kith.api.v1.AnswerTextRequest
+	(*AnswerTextResponse)(nil),      // 11: kith.api.v1.AnswerTextResponse
+	(*AnswerReceiptRequest)(nil),    // 12: kith.api.v1.AnswerReceiptRequest
+	(*StopAnswerRequest)(nil),       // 13: kith.api.v1.StopAnswerRequest
+	(*StopAnswerResponse)(nil),      // 14: kith.api.v1.StopAnswerResponse
+	(*ConfirmToolCallRequest)(nil),  // 15: kith.api.v1.ConfirmToolCallRequest
+	(*ConfirmToolCallResponse)(nil), // 16: kith.api.v1.ConfirmToolCallResponse
+	(*ToolCall)(nil),                // 17: kith.api.v1.ToolCall
+	(*AnswerPending)(nil),           // 18: kith.api.v1.AnswerPending
+	(*AnswerChunk)(nil),             // 19: kith.api.v1.AnswerChunk
+	(*AnswerChanged)(nil),           // 20: kith.api.v1.AnswerChanged
+	(*AnswerEnded)(nil),             // 21: kith.api.v1.AnswerEnded
+	(*GrantsChanged)(nil),           // 22: kith.api.v1.GrantsChanged
+	(*Grant)(nil),                   // 23: kith.api.v1.Grant
+	(*AnswerSource)(nil),            // 24: kith.api.v1.AnswerSource
+	(*GrantRequest)(nil),            // 25: kith.api.v1.GrantRequest
+	(*GrantResponse)(nil),           // 26: kith.api.v1.GrantResponse
+	(*RevokeGrantRequest)(nil),      // 27: kith.api.v1.RevokeGrantRequest
+	(*RevokeGrantResponse)(nil),     // 28: kith.api.v1.RevokeGrantResponse
+	(*ListGrantsRequest)(nil),       // 29: kith.api.v1.ListGrantsRequest
+	(*ListGrantsResponse)(nil),      // 30: kith.api.v1.ListGrantsResponse
+	(*AnswerReceipt)(nil),           // 31: kith.api.v1.AnswerReceipt
+	(*QuotedAuthor)(nil),            // 32: kith.api.v1.QuotedAuthor
+	(*AssistantUse)(nil),            // 33: kith.api.v1.AssistantUse
+	(*UseTexts)(nil),                // 34: kith.api.v1.UseTexts
+	(*ListUsageRequest)(nil),        // 35: kith.api.v1.ListUsageRequest
+	(*AuditUsageRequest)(nil),       // 36: kith.api.v1.AuditUsageRequest
+	(*ListUsageResponse)(nil),       // 37: kith.api.v1.ListUsageResponse
+	(*UseItem)(nil),                 // 38: kith.api.v1.UseItem
+	(*TextEntity)(nil),              // 39: kith.api.v1.TextEntity
+	(Generated_Ending)(0),           // 40: kith.api.v1.Generated.Ending
 }
 var file_kith_api_v1_assistants_proto_depIdxs = []int32{
-	4,  // 0: kith.api.v1.ListAssistantsResponse.assistants:type_name -> kith.api.v1.AssistantItem
-	0,  // 1: kith.api.v1.AssistantItem.scopes:type_name -> kith.api.v1.Grant.Scope
-	7,  // 2: kith.api.v1.OpenAnswersResponse.answers:type_name -> kith.api.v1.OpenAnswerItem
-	0,  // 3: kith.api.v1.Grant.scope:type_name -> kith.api.v1.Grant.Scope
-	18, // 4: kith.api.v1.Grant.messages:type_name -> kith.api.v1.AnswerSource
-	0,  // 5: kith.api.v1.GrantRequest.scope:type_name -> kith.api.v1.Grant.Scope
-	18, // 6: kith.api.v1.GrantRequest.messages:type_name -> kith.api.v1.AnswerSource
-	17, // 7: kith.api.v1.GrantResponse.grant:type_name -> kith.api.v1.Grant
-	17, // 8: kith.api.v1.ListGrantsResponse.grants:type_name -> kith.api.v1.Grant
-	18, // 9: kith.api.v1.AnswerReceipt.sources:type_name -> kith.api.v1.AnswerSource
-	1,  // 10: kith.api.v1.AnswerReceipt.fields:type_name -> kith.api.v1.AnswerReceipt.Field
-	26, // 11: kith.api.v1.AnswerReceipt.authors:type_name -> kith.api.v1.QuotedAuthor
-	0,  // 12: kith.api.v1.AssistantUse.scopes:type_name -> kith.api.v1.Grant.Scope
-	1,  // 13: kith.api.v1.AssistantUse.fields:type_name -> kith.api.v1.AnswerReceipt.Field
-	33, // 14: kith.api.v1.AssistantUse.ending:type_name -> kith.api.v1.Generated.Ending
-	32, // 15: kith.api.v1.ListUsageResponse.uses:type_name -> kith.api.v1.UseItem
-	27, // 16: kith.api.v1.UseItem.use:type_name -> kith.api.v1.AssistantUse
-	28, // 17: kith.api.v1.UseItem.texts:type_name -> kith.api.v1.UseTexts
-	2,  // 18: kith.api.v1.Assistants.List:input_type -> kith.api.v1.ListAssistantsRequest
-	5,  // 19: kith.api.v1.Assistants.OpenAnswers:input_type -> kith.api.v1.OpenAnswersRequest
-	8,  // 20: kith.api.v1.Assistants.Text:input_type -> kith.api.v1.AnswerTextRequest
-	10, // 21: kith.api.v1.Assistants.Receipt:input_type -> kith.api.v1.AnswerReceiptRequest
-	11, // 22: kith.api.v1.Assistants.Stop:input_type -> kith.api.v1.StopAnswerRequest
-	19, // 23: kith.api.v1.Assistants.Grant:input_type -> kith.api.v1.GrantRequest
-	21, // 24: kith.api.v1.Assistants.Revoke:input_type -> kith.api.v1.RevokeGrantRequest
-	23, // 25: kith.api.v1.Assistants.Grants:input_type -> kith.api.v1.ListGrantsRequest
-	29, // 26: kith.api.v1.Assistants.Usage:input_type -> kith.api.v1.ListUsageRequest
-	30, // 27: kith.api.v1.Assistants.Audit:input_type -> kith.api.v1.AuditUsageRequest
-	3,  // 28: kith.api.v1.Assistants.List:output_type -> kith.api.v1.ListAssistantsResponse
-	6,  // 29: kith.api.v1.Assistants.OpenAnswers:output_type -> kith.api.v1.OpenAnswersResponse
-	9,  // 30: kith.api.v1.Assistants.Text:output_type -> kith.api.v1.AnswerTextResponse
-	25, // 31: kith.api.v1.Assistants.Receipt:output_type -> kith.api.v1.AnswerReceipt
-	12, // 32: kith.api.v1.Assistants.Stop:output_type -> kith.api.v1.StopAnswerResponse
-	20, // 33: kith.api.v1.Assistants.Grant:output_type -> kith.api.v1.GrantResponse
-	22, // 34: kith.api.v1.Assistants.Revoke:output_type -> kith.api.v1.RevokeGrantResponse
-	24, // 35: kith.api.v1.Assistants.Grants:output_type -> kith.api.v1.ListGrantsResponse
-	31, // 36: kith.api.v1.Assistants.Usage:output_type -> kith.api.v1.ListUsageResponse
-	31, // 37: kith.api.v1.Assistants.Audit:output_type -> kith.api.v1.ListUsageResponse
-	28, // [28:38] is the sub-list for method output_type
-	18, // [18:28] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	6,  // 0: kith.api.v1.ListAssistantsResponse.assistants:type_name -> kith.api.v1.AssistantItem
+	2,  // 1: kith.api.v1.AssistantItem.scopes:type_name -> kith.api.v1.Grant.Scope
+	9,  // 2: kith.api.v1.OpenAnswersResponse.answers:type_name -> kith.api.v1.OpenAnswerItem
+	0,  // 3: kith.api.v1.OpenAnswerItem.writer:type_name -> kith.api.v1.OpenAnswerItem.Writer
+	17, // 4: kith.api.v1.OpenAnswerItem.tool_calls:type_name -> kith.api.v1.ToolCall
+	39, // 5: kith.api.v1.AnswerTextResponse.entities:type_name -> kith.api.v1.TextEntity
+	1,  // 6: kith.api.v1.ToolCall.state:type_name -> kith.api.v1.ToolCall.State
+	39, // 7: kith.api.v1.AnswerChunk.entities:type_name -> kith.api.v1.TextEntity
+	2,  // 8: kith.api.v1.Grant.scope:type_name -> kith.api.v1.Grant.Scope
+	24, // 9: kith.api.v1.Grant.messages:type_name -> kith.api.v1.AnswerSource
+	2,  // 10: kith.api.v1.GrantRequest.scope:type_name -> kith.api.v1.Grant.Scope
+	24, // 11: kith.api.v1.GrantRequest.messages:type_name -> kith.api.v1.AnswerSource
+	23, // 12: kith.api.v1.GrantResponse.grant:type_name -> kith.api.v1.Grant
+	23, // 13: kith.api.v1.ListGrantsResponse.grants:type_name -> kith.api.v1.Grant
+	24, // 14: kith.api.v1.AnswerReceipt.sources:type_name -> kith.api.v1.AnswerSource
+	3,  // 15: kith.api.v1.AnswerReceipt.fields:type_name -> kith.api.v1.AnswerReceipt.Field
+	32, // 16: kith.api.v1.AnswerReceipt.authors:type_name -> kith.api.v1.QuotedAuthor
+	17, // 17: kith.api.v1.AnswerReceipt.tool_calls:type_name -> kith.api.v1.ToolCall
+	2,  // 18: kith.api.v1.AssistantUse.scopes:type_name -> kith.api.v1.Grant.Scope
+	3,  // 19: kith.api.v1.AssistantUse.fields:type_name -> kith.api.v1.AnswerReceipt.Field
+	40, // 20: kith.api.v1.AssistantUse.ending:type_name -> kith.api.v1.Generated.Ending
+	31, // 21: kith.api.v1.AssistantUse.receipt:type_name -> kith.api.v1.AnswerReceipt
+	24, // 22: kith.api.v1.AssistantUse.sent:type_name -> kith.api.v1.AnswerSource
+	38, // 23: kith.api.v1.ListUsageResponse.uses:type_name -> kith.api.v1.UseItem
+	33, // 24: kith.api.v1.UseItem.use:type_name -> kith.api.v1.AssistantUse
+	34, // 25: kith.api.v1.UseItem.texts:type_name -> kith.api.v1.UseTexts
+	4,  // 26: kith.api.v1.Assistants.List:input_type -> kith.api.v1.ListAssistantsRequest
+	7,  // 27: kith.api.v1.Assistants.OpenAnswers:input_type -> kith.api.v1.OpenAnswersRequest
+	10, // 28: kith.api.v1.Assistants.Text:input_type -> kith.api.v1.AnswerTextRequest
+	12, // 29: kith.api.v1.Assistants.Receipt:input_type -> kith.api.v1.AnswerReceiptRequest
+	13, // 30: kith.api.v1.Assistants.Stop:input_type -> kith.api.v1.StopAnswerRequest
+	15, // 31: kith.api.v1.Assistants.Confirm:input_type -> kith.api.v1.ConfirmToolCallRequest
+	25, // 32: kith.api.v1.Assistants.Grant:input_type -> kith.api.v1.GrantRequest
+	27, // 33: kith.api.v1.Assistants.Revoke:input_type -> kith.api.v1.RevokeGrantRequest
+	29, // 34: kith.api.v1.Assistants.Grants:input_type -> kith.api.v1.ListGrantsRequest
+	35, // 35: kith.api.v1.Assistants.Usage:input_type -> kith.api.v1.ListUsageRequest
+	36, // 36: kith.api.v1.Assistants.Audit:input_type -> kith.api.v1.AuditUsageRequest
+	5,  // 37: kith.api.v1.Assistants.List:output_type -> kith.api.v1.ListAssistantsResponse
+	8,  // 38: kith.api.v1.Assistants.OpenAnswers:output_type -> kith.api.v1.OpenAnswersResponse
+	11, // 39: kith.api.v1.Assistants.Text:output_type -> kith.api.v1.AnswerTextResponse
+	31, // 40: kith.api.v1.Assistants.Receipt:output_type -> kith.api.v1.AnswerReceipt
+	14, // 41: kith.api.v1.Assistants.Stop:output_type -> kith.api.v1.StopAnswerResponse
+	16, // 42: kith.api.v1.Assistants.Confirm:output_type -> kith.api.v1.ConfirmToolCallResponse
+	26, // 43: kith.api.v1.Assistants.Grant:output_type -> kith.api.v1.GrantResponse
+	28, // 44: kith.api.v1.Assistants.Revoke:output_type -> kith.api.v1.RevokeGrantResponse
+	30, // 45: kith.api.v1.Assistants.Grants:output_type -> kith.api.v1.ListGrantsResponse
+	37, // 46: kith.api.v1.Assistants.Usage:output_type -> kith.api.v1.ListUsageResponse
+	37, // 47: kith.api.v1.Assistants.Audit:output_type -> kith.api.v1.ListUsageResponse
+	37, // [37:48] is the sub-list for method output_type
+	26, // [26:37] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_assistants_proto_init() }
@@ -2520,8 +3097,8 @@ func file_kith_api_v1_assistants_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_assistants_proto_rawDesc), len(file_kith_api_v1_assistants_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   31,
+			NumEnums:      4,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

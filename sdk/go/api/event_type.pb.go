@@ -258,6 +258,8 @@ const (
 	EventType_EVENT_TYPE_ANSWER_ENDED EventType = 738
 	// The event's body is GrantsChanged.
 	EventType_EVENT_TYPE_GRANTS_CHANGED EventType = 739
+	// The event's body is AnswerChanged.
+	EventType_EVENT_TYPE_ANSWER_CHANGED EventType = 740
 	// The event's body is RemindersChanged.
 	EventType_EVENT_TYPE_REMINDERS_CHANGED EventType = 752
 	// The event's body is ReminderDue.
@@ -310,8 +312,6 @@ const (
 	EventType_EVENT_TYPE_OWN_BOTS_CHANGED EventType = 1152
 	// The signal's body is CallbackAnswered.
 	EventType_EVENT_TYPE_CALLBACK_ANSWERED EventType = 1153
-	// The signal's body is BotDraftChanged.
-	EventType_EVENT_TYPE_BOT_DRAFT_CHANGED EventType = 1224
 	// The event's body is PremiumChanged.
 	EventType_EVENT_TYPE_PREMIUM_CHANGED EventType = 1248
 	// The event's body is PremiumRefreshDue.
@@ -457,6 +457,7 @@ var (
 		737:  "EVENT_TYPE_ANSWER_CHUNK",
 		738:  "EVENT_TYPE_ANSWER_ENDED",
 		739:  "EVENT_TYPE_GRANTS_CHANGED",
+		740:  "EVENT_TYPE_ANSWER_CHANGED",
 		752:  "EVENT_TYPE_REMINDERS_CHANGED",
 		753:  "EVENT_TYPE_REMINDER_DUE",
 		805:  "EVENT_TYPE_PUSH_GIVEN_UP",
@@ -483,7 +484,6 @@ var (
 		1106: "EVENT_TYPE_SECURITY_EMAIL_DUE",
 		1152: "EVENT_TYPE_OWN_BOTS_CHANGED",
 		1153: "EVENT_TYPE_CALLBACK_ANSWERED",
-		1224: "EVENT_TYPE_BOT_DRAFT_CHANGED",
 		1248: "EVENT_TYPE_PREMIUM_CHANGED",
 		1249: "EVENT_TYPE_PREMIUM_REFRESH_DUE",
 		1256: "EVENT_TYPE_AD_CHANGED",
@@ -614,6 +614,7 @@ var (
 		"EVENT_TYPE_ANSWER_CHUNK":                   737,
 		"EVENT_TYPE_ANSWER_ENDED":                   738,
 		"EVENT_TYPE_GRANTS_CHANGED":                 739,
+		"EVENT_TYPE_ANSWER_CHANGED":                 740,
 		"EVENT_TYPE_REMINDERS_CHANGED":              752,
 		"EVENT_TYPE_REMINDER_DUE":                   753,
 		"EVENT_TYPE_PUSH_GIVEN_UP":                  805,
@@ -640,7 +641,6 @@ var (
 		"EVENT_TYPE_SECURITY_EMAIL_DUE":             1106,
 		"EVENT_TYPE_OWN_BOTS_CHANGED":               1152,
 		"EVENT_TYPE_CALLBACK_ANSWERED":              1153,
-		"EVENT_TYPE_BOT_DRAFT_CHANGED":              1224,
 		"EVENT_TYPE_PREMIUM_CHANGED":                1248,
 		"EVENT_TYPE_PREMIUM_REFRESH_DUE":            1249,
 		"EVENT_TYPE_AD_CHANGED":                     1256,
@@ -687,7 +687,7 @@ var File_kith_api_v1_event_type_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\n" +
-	"\x1ckith/api/v1/event_type.proto\x12\vkith.api.v1*\xa1'\n" +
+	"\x1ckith/api/v1/event_type.proto\x12\vkith.api.v1*\x9e'\n" +
 	"\tEventType\x12\x1a\n" +
 	"\x16EVENT_TYPE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fEVENT_TYPE_HOLE\x10\x01\x12\x19\n" +
@@ -804,7 +804,8 @@ const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\x19EVENT_TYPE_ANSWER_PENDING\x10\xe0\x05\x12\x1c\n" +
 	"\x17EVENT_TYPE_ANSWER_CHUNK\x10\xe1\x05\x12\x1c\n" +
 	"\x17EVENT_TYPE_ANSWER_ENDED\x10\xe2\x05\x12\x1e\n" +
-	"\x19EVENT_TYPE_GRANTS_CHANGED\x10\xe3\x05\x12!\n" +
+	"\x19EVENT_TYPE_GRANTS_CHANGED\x10\xe3\x05\x12\x1e\n" +
+	"\x19EVENT_TYPE_ANSWER_CHANGED\x10\xe4\x05\x12!\n" +
 	"\x1cEVENT_TYPE_REMINDERS_CHANGED\x10\xf0\x05\x12\x1c\n" +
 	"\x17EVENT_TYPE_REMINDER_DUE\x10\xf1\x05\x12\x1d\n" +
 	"\x18EVENT_TYPE_PUSH_GIVEN_UP\x10\xa5\x06\x12\x1f\n" +
@@ -830,8 +831,7 @@ const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"#EVENT_TYPE_SERVICE_SETTINGS_CHANGED\x10\xd1\b\x12\"\n" +
 	"\x1dEVENT_TYPE_SECURITY_EMAIL_DUE\x10\xd2\b\x12 \n" +
 	"\x1bEVENT_TYPE_OWN_BOTS_CHANGED\x10\x80\t\x12!\n" +
-	"\x1cEVENT_TYPE_CALLBACK_ANSWERED\x10\x81\t\x12!\n" +
-	"\x1cEVENT_TYPE_BOT_DRAFT_CHANGED\x10\xc8\t\x12\x1f\n" +
+	"\x1cEVENT_TYPE_CALLBACK_ANSWERED\x10\x81\t\x12\x1f\n" +
 	"\x1aEVENT_TYPE_PREMIUM_CHANGED\x10\xe0\t\x12#\n" +
 	"\x1eEVENT_TYPE_PREMIUM_REFRESH_DUE\x10\xe1\t\x12\x1a\n" +
 	"\x15EVENT_TYPE_AD_CHANGED\x10\xe8\t\x12\x1e\n" +

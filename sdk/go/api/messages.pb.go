@@ -165,7 +165,7 @@ const (
 	Generated_ENDING_UNSPECIFIED Generated_Ending = 0
 	Generated_COMPLETE           Generated_Ending = 1
 	Generated_STOPPED            Generated_Ending = 2
-	// The model exceeded its `first_token_timeout` or `silence` timeout.
+	// The model exceeded its `first_token_timeout` or `silence` timeout, or a stream's writer went silent.
 	Generated_SILENT Generated_Ending = 3
 	// Generation reached the 30-minute limit.
 	Generated_TOO_LONG Generated_Ending = 4
@@ -4434,7 +4434,12 @@ type Generated struct {
 	// Whether the text is truncated. Assistants.Text returns the full answer.
 	More bool `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`
 	// The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies.
-	Care          bool `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`
+	Care bool `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`
+	// The app's own agent wrote the message, with the Streams service. It has no receipt.
+	External bool `protobuf:"varint,8,opt,name=external,proto3" json:"external,omitempty"`
+	// Whether an agent sent the message for its author. `provider` is then the agent's name, which nobody has verified. Show
+	// it as "via NAME". The message is not an assistant's answer, and an edit keeps the label.
+	Agent         bool `protobuf:"varint,9,opt,name=agent,proto3" json:"agent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4514,6 +4519,20 @@ func (x *Generated) GetMore() bool {
 func (x *Generated) GetCare() bool {
 	if x != nil {
 		return x.Care
+	}
+	return false
+}
+
+func (x *Generated) GetExternal() bool {
+	if x != nil {
+		return x.External
+	}
+	return false
+}
+
+func (x *Generated) GetAgent() bool {
+	if x != nil {
+		return x.Agent
 	}
 	return false
 }
@@ -5217,7 +5236,7 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x06author\x18\x02 \x01(\rR\x06author\x12\x1f\n" +
 	"\voriginal_at\x18\x03 \x01(\x03R\n" +
 	"originalAt\x12%\n" +
-	"\x0eforwarded_from\x18\x04 \x01(\tR\rforwardedFrom\"\xc7\x03\n" +
+	"\x0eforwarded_from\x18\x04 \x01(\tR\rforwardedFrom\"\xf9\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -5225,7 +5244,9 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\x06ending\x18\x04 \x01(\x0e2\x1d.kith.api.v1.Generated.EndingR\x06ending\x12\x16\n" +
 	"\x06notice\x18\x05 \x01(\bR\x06notice\x12\x12\n" +
 	"\x04more\x18\x06 \x01(\bR\x04more\x12\x12\n" +
-	"\x04care\x18\a \x01(\bR\x04care\"\x80\x02\n" +
+	"\x04care\x18\a \x01(\bR\x04care\x12\x1a\n" +
+	"\bexternal\x18\b \x01(\bR\bexternal\x12\x14\n" +
+	"\x05agent\x18\t \x01(\bR\x05agent\"\x80\x02\n" +
 	"\x06Ending\x12\x16\n" +
 	"\x12ENDING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bCOMPLETE\x10\x01\x12\v\n" +

@@ -74,8 +74,8 @@ var MessagesExport = Method[ExportMessagesRequest, ExportMessagesResponse]{Metho
 // (`assistant_questions_per_day`).
 var AssistantsList = Method[ListAssistantsRequest, ListAssistantsResponse]{MethodInfo{Name: "Assistants.List", Query: true}}
 
-// AssistantsOpenAnswers returns the answers that are still being generated in a conversation. The caller must be a
-// member.
+// AssistantsOpenAnswers returns the messages that are being streamed in a conversation or a thread: assistants' answers, Streams,
+// and bots' drafts. The caller must be a member.
 var AssistantsOpenAnswers = Method[OpenAnswersRequest, OpenAnswersResponse]{MethodInfo{Name: "Assistants.OpenAnswers", Query: true}}
 
 // AssistantsText returns the partial text of an answer in progress, or the full text of a finished answer that was
@@ -91,9 +91,14 @@ var AssistantsText = Method[AnswerTextRequest, AnswerTextResponse]{MethodInfo{Na
 var AssistantsReceipt = Method[AnswerReceiptRequest, AnswerReceipt]{MethodInfo{Name: "Assistants.Receipt", Query: true}}
 
 // AssistantsStop ends an answer early and keeps the text generated so far. The caller must be the asker or have
-// the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Stopping a finished answer
-// has no effect.
+// the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Anyone who can write may stop a stream that
+// has no asker. A bot's draft can be stopped only if the bot allows it, and its text is not kept. Stopping a finished
+// answer has no effect.
 var AssistantsStop = Method[StopAnswerRequest, StopAnswerResponse]{MethodInfo{Name: "Assistants.Stop"}}
+
+// AssistantsConfirm allows or declines a tool call in the state WAITING. Only the asker can call it. It fails with
+// `tool_call_not_waiting` if the call has been decided otherwise or has expired, or if the answer has ended.
+var AssistantsConfirm = Method[ConfirmToolCallRequest, ConfirmToolCallResponse]{MethodInfo{Name: "Assistants.Confirm"}}
 
 // AssistantsGrant allows an assistant to read certain data when it answers the caller. It replaces an existing
 // grant with the same scope and conversation. In a group, the assistant uses only grants for that group,
@@ -127,11 +132,12 @@ var AssistantsGrant = Method[GrantRequest, GrantResponse]{MethodInfo{Name: "Assi
 // earlier answers that it built on. Forwarded answers, and answers with more than 400 source authors, are never sent.
 var AssistantsRevoke = Method[RevokeGrantRequest, RevokeGrantResponse]{MethodInfo{Name: "Assistants.Revoke", Always: true}}
 
-// AssistantsGrants returns the caller's active grants, newest first.
+// AssistantsGrants returns the caller's active grants to assistants, newest first. Agents.List returns those to agents.
 var AssistantsGrants = Method[ListGrantsRequest, ListGrantsResponse]{MethodInfo{Name: "Assistants.Grants", Query: true}}
 
 // AssistantsUsage returns a page of the caller's usage records, one per question, newest first. A record has the
-// time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`.
+// time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`. Each tool
+// call of an agent also has a record, with the messages that it read or sent.
 //
 // A record includes the text of the question and the answer only if an adult has given the
 // "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or
@@ -144,6 +150,50 @@ var AssistantsUsage = Method[ListUsageRequest, ListUsageResponse]{MethodInfo{Nam
 //
 // HTTP only. Requires a server key.
 var AssistantsAudit = Method[AuditUsageRequest, ListUsageResponse]{MethodInfo{Name: "Assistants.Audit", HTTPOnly: true, ServerKey: true}}
+
+// AgentsDescribe validates an agent's authorization request, and returns what to show to the user before Approve. The
+// server's authorization endpoint passes the request to the web client, in the route #/connect-agent/REQUEST.
+//
+// It fails with `agent_request_invalid` if the request is malformed or older than 30 minutes, and with
+// `agent_metadata_unavailable` if the agent's client ID metadata document cannot be fetched.
+//
+// HTTP only.
+var AgentsDescribe = Method[DescribeAgentRequest, DescribeAgentResponse]{MethodInfo{Name: "Agents.Describe", HTTPOnly: true, Query: true}}
+
+// AgentsApprove connects the agent, and returns the URL that passes the authorization code to it. The agent must redeem the
+// code within 5 minutes.
+//
+// It fails with `agent_consent_required` without consent, with `agents_adults_only` for a minor, and with
+// `too_many_agents` if the caller has 10 agents. It fails with `encrypted_chat_unsupported` for an encrypted chat.
+//
+// HTTP only.
+var AgentsApprove = Method[ApproveAgentRequest, ApproveAgentResponse]{MethodInfo{Name: "Agents.Approve", HTTPOnly: true}}
+
+// AgentsList returns the caller's agents with their grants, newest first.
+var AgentsList = Method[ListAgentsRequest, ListAgentsResponse]{MethodInfo{Name: "Agents.List", Always: true, Query: true}}
+
+// AgentsSetChats replaces the chats of one of the caller's agents. A running tool call that has read a removed chat fails.
+// An agent also loses a chat when the user leaves it.
+var AgentsSetChats = Method[SetAgentChatsRequest, SetAgentChatsResponse]{MethodInfo{Name: "Agents.SetChats"}}
+
+// AgentsDisconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running tool
+// calls fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect.
+var AgentsDisconnect = Method[DisconnectAgentRequest, DisconnectAgentResponse]{MethodInfo{Name: "Agents.Disconnect", Always: true}}
+
+// StreamsStart opens a stream and emits AnswerPending. The caller needs the SEND right. It fails with
+// `too_many_open_answers` if the conversation already has 32 streams and answers in progress.
+var StreamsStart = Method[StartStreamRequest, StartStreamResponse]{MethodInfo{Name: "Streams.Start"}}
+
+// StreamsWrite replaces the text of a stream. Readers receive only what has changed. Wait for each call before you make the
+// next, and repeat the last text if you have nothing new for 30 seconds. It fails with `stream_ended` once a reader
+// has stopped the stream, or the server has ended it.
+//
+// A stream accepts 20 calls per second. They have their own rate limit, which is 100 times that of the key.
+var StreamsWrite = Method[WriteStreamRequest, WriteStreamResponse]{MethodInfo{Name: "Streams.Write"}}
+
+// StreamsFinish sends the final text as a message and emits AnswerEnded. If the text is blank, it sends no message. It fails
+// with `stream_ended` like Write.
+var StreamsFinish = Method[FinishStreamRequest, FinishStreamResponse]{MethodInfo{Name: "Streams.Finish"}}
 
 // PollsCreate sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
 // anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
@@ -2664,6 +2714,11 @@ var methods = []*MethodInfo{
 	&AdsList.MethodInfo,
 	&AdsPay.MethodInfo,
 	&AdsRefresh.MethodInfo,
+	&AgentsApprove.MethodInfo,
+	&AgentsDescribe.MethodInfo,
+	&AgentsDisconnect.MethodInfo,
+	&AgentsList.MethodInfo,
+	&AgentsSetChats.MethodInfo,
 	&AgesCorrect.MethodInfo,
 	&AgesDeclare.MethodInfo,
 	&AgesGet.MethodInfo,
@@ -2693,6 +2748,7 @@ var methods = []*MethodInfo{
 	&AppsSubscribe.MethodInfo,
 	&AppsUsage.MethodInfo,
 	&AssistantsAudit.MethodInfo,
+	&AssistantsConfirm.MethodInfo,
 	&AssistantsGrant.MethodInfo,
 	&AssistantsGrants.MethodInfo,
 	&AssistantsList.MethodInfo,
@@ -3093,6 +3149,9 @@ var methods = []*MethodInfo{
 	&StickersTakeDown.MethodInfo,
 	&StickersUninstall.MethodInfo,
 	&StickersUpdatePack.MethodInfo,
+	&StreamsFinish.MethodInfo,
+	&StreamsStart.MethodInfo,
+	&StreamsWrite.MethodInfo,
 	&TermsAccept.MethodInfo,
 	&TermsGet.MethodInfo,
 	&ThreadsClear.MethodInfo,
@@ -3369,6 +3428,8 @@ func NewEventBody(eventType uint32) proto.Message {
 		return new(AnswerEnded)
 	case 739:
 		return new(GrantsChanged)
+	case 740:
+		return new(AnswerChanged)
 	case 752:
 		return new(RemindersChanged)
 	case 753:
@@ -3421,8 +3482,6 @@ func NewEventBody(eventType uint32) proto.Message {
 		return new(OwnBotsChanged)
 	case 1153:
 		return new(CallbackAnswered)
-	case 1224:
-		return new(BotDraftChanged)
 	case 1248:
 		return new(PremiumChanged)
 	case 1249:

@@ -4,6 +4,8 @@
 export const httpMethods: Record<string, boolean | undefined> = {
   'Messages.Export': true,
   'Assistants.Audit': true,
+  'Agents.Describe': true,
+  'Agents.Approve': true,
   'BotTokens.CreateBot': true,
   'BotTokens.Rotate': true,
   'Inline.Query': true,
@@ -96,7 +98,9 @@ export const epochMethods: ReadonlySet<string> = new Set([
   'Messages.ClearHistory',
   'Messages.Forward',
   'Assistants.Stop',
+  'Assistants.Confirm',
   'Assistants.Grant',
+  'Streams.Start',
   'Polls.Create',
   'Polls.Vote',
   'Polls.Close',

@@ -85,8 +85,8 @@ export interface Methods {
    */
   'Assistants.List': [ListAssistantsRequest, ListAssistantsResponse];
   /**
-   * OpenAnswers returns the answers that are still being generated in a conversation. The caller must be a
-   * member.
+   * OpenAnswers returns the messages that are being streamed in a conversation or a thread: assistants' answers, Streams,
+   * and bots' drafts. The caller must be a member.
    */
   'Assistants.OpenAnswers': [OpenAnswersRequest, OpenAnswersResponse];
   /**
@@ -105,10 +105,16 @@ export interface Methods {
   'Assistants.Receipt': [AnswerReceiptRequest, AnswerReceipt];
   /**
    * Stop ends an answer early and keeps the text generated so far. The caller must be the asker or have
-   * the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Stopping a finished answer
-   * has no effect.
+   * the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Anyone who can write may stop a stream that
+   * has no asker. A bot's draft can be stopped only if the bot allows it, and its text is not kept. Stopping a finished
+   * answer has no effect.
    */
   'Assistants.Stop': [StopAnswerRequest, StopAnswerResponse];
+  /**
+   * Confirm allows or declines a tool call in the state WAITING. Only the asker can call it. It fails with
+   * `tool_call_not_waiting` if the call has been decided otherwise or has expired, or if the answer has ended.
+   */
+  'Assistants.Confirm': [ConfirmToolCallRequest, ConfirmToolCallResponse];
   /**
    * Grant allows an assistant to read certain data when it answers the caller. It replaces an existing
    * grant with the same scope and conversation. In a group, the assistant uses only grants for that group,
@@ -143,11 +149,12 @@ export interface Methods {
    * earlier answers that it built on. Forwarded answers, and answers with more than 400 source authors, are never sent.
    */
   'Assistants.Revoke': [RevokeGrantRequest, RevokeGrantResponse];
-  /** Grants returns the caller's active grants, newest first. */
+  /** Grants returns the caller's active grants to assistants, newest first. Agents.List returns those to agents. */
   'Assistants.Grants': [ListGrantsRequest, ListGrantsResponse];
   /**
    * Usage returns a page of the caller's usage records, one per question, newest first. A record has the
-   * time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`.
+   * time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`. Each tool
+   * call of an agent also has a record, with the messages that it read or sent.
    *
    * A record includes the text of the question and the answer only if an adult has given the
    * "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or
@@ -160,6 +167,52 @@ export interface Methods {
    * recorded in the user's security log.
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
+  /**
+   * Describe validates an agent's authorization request, and returns what to show to the user before Approve. The
+   * server's authorization endpoint passes the request to the web client, in the route #/connect-agent/REQUEST.
+   *
+   * It fails with `agent_request_invalid` if the request is malformed or older than 30 minutes, and with
+   * `agent_metadata_unavailable` if the agent's client ID metadata document cannot be fetched.
+   */
+  'Agents.Describe': [DescribeAgentRequest, DescribeAgentResponse];
+  /**
+   * Approve connects the agent, and returns the URL that passes the authorization code to it. The agent must redeem the
+   * code within 5 minutes.
+   *
+   * It fails with `agent_consent_required` without consent, with `agents_adults_only` for a minor, and with
+   * `too_many_agents` if the caller has 10 agents. It fails with `encrypted_chat_unsupported` for an encrypted chat.
+   */
+  'Agents.Approve': [ApproveAgentRequest, ApproveAgentResponse];
+  /** List returns the caller's agents with their grants, newest first. */
+  'Agents.List': [ListAgentsRequest, ListAgentsResponse];
+  /**
+   * SetChats replaces the chats of one of the caller's agents. A running tool call that has read a removed chat fails.
+   * An agent also loses a chat when the user leaves it.
+   */
+  'Agents.SetChats': [SetAgentChatsRequest, SetAgentChatsResponse];
+  /**
+   * Disconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running tool
+   * calls fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect.
+   */
+  'Agents.Disconnect': [DisconnectAgentRequest, DisconnectAgentResponse];
+  /**
+   * Start opens a stream and emits AnswerPending. The caller needs the SEND right. It fails with
+   * `too_many_open_answers` if the conversation already has 32 streams and answers in progress.
+   */
+  'Streams.Start': [StartStreamRequest, StartStreamResponse];
+  /**
+   * Write replaces the text of a stream. Readers receive only what has changed. Wait for each call before you make the
+   * next, and repeat the last text if you have nothing new for 30 seconds. It fails with `stream_ended` once a reader
+   * has stopped the stream, or the server has ended it.
+   *
+   * A stream accepts 20 calls per second. They have their own rate limit, which is 100 times that of the key.
+   */
+  'Streams.Write': [WriteStreamRequest, WriteStreamResponse];
+  /**
+   * Finish sends the final text as a message and emits AnswerEnded. If the text is blank, it sends no message. It fails
+   * with `stream_ended` like Write.
+   */
+  'Streams.Finish': [FinishStreamRequest, FinishStreamResponse];
   /**
    * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
    * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
@@ -2687,6 +2740,8 @@ export type Query =
   | 'Assistants.Receipt'
   | 'Assistants.Grants'
   | 'Assistants.Usage'
+  | 'Agents.Describe'
+  | 'Agents.List'
   | 'Polls.List'
   | 'Polls.Voters'
   | 'Bots.List'
@@ -2873,9 +2928,9 @@ export interface Events {
   MessagesExpired: MessagesExpired;
   AnswerPending: AnswerPending;
   AnswerChunk: AnswerChunk;
+  AnswerChanged: AnswerChanged;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
-  BotDraftChanged: BotDraftChanged;
   PollVoted: PollVoted;
   PollClosed: PollClosed;
   OwnBotsChanged: OwnBotsChanged;
@@ -3071,7 +3126,6 @@ export interface WebhookEvents {
 export type Signal =
   | 'AccessChanged'
   | 'AnswerChunk'
-  | 'BotDraftChanged'
   | 'CallbackAnswered'
   | 'BotUpdatesPending'
   | 'BotPollStarted'
@@ -4221,7 +4275,7 @@ export type GeneratedEnding =
   | 'ENDING_UNSPECIFIED'
   | 'COMPLETE'
   | 'STOPPED'
-  /** The model exceeded its `first_token_timeout` or `silence` timeout. */
+  /** The model exceeded its `first_token_timeout` or `silence` timeout, or a stream's writer went silent. */
   | 'SILENT'
   /** Generation reached the 30-minute limit. */
   | 'TOO_LONG'
@@ -4266,6 +4320,13 @@ export interface Generated {
   more?: boolean;
   /** The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies. */
   care?: boolean;
+  /** The app's own agent wrote the message, with the Streams service. It has no receipt. */
+  external?: boolean;
+  /**
+   * Whether an agent sent the message for its author. `provider` is then the agent's name, which nobody has verified. Show
+   * it as "via NAME". The message is not an assistant's answer, and an edit keeps the label.
+   */
+  agent?: boolean;
 }
 
 /** MessageEdited is sent to a conversation's members when a message is edited, or its link preview changes. */
@@ -4448,17 +4509,34 @@ export interface OpenAnswersResponse {
   answers?: OpenAnswerItem[];
 }
 
+/** A Writer is the source of a streamed message. */
+export type OpenAnswerItemWriter =
+  /** An assistant. The text is Markdown. */
+  | 'WRITER_UNSPECIFIED'
+  /** The Streams service. The text is Markdown. */
+  | 'SERVER_KEY'
+  /** A bot's draft, with `entities`. It ends without a message, and the bot sends its own. */
+  | 'BOT';
+
 export interface OpenAnswerItem {
-  /** The seq of the question. */
+  /** Identifies the answer. See AnswerPending. */
   question?: number;
-  /** The assistant's user ID. */
+  /** The assistant's user ID. Empty for other writers. */
   assistant?: string;
-  /** The asker's user ID. Empty if the caller cannot read the question. */
+  /** The asker's user ID. Empty if there is none, or if the caller cannot read the question. */
   asker?: string;
-  /** The current attempt, from 1 to 3. Zero if generation has not started. */
+  /** The current attempt, from 1. Zero if generation has not started. */
   attempt?: number;
   /** The length of the text so far, in UTF-16 code units. */
   length?: number;
+  writer?: OpenAnswerItemWriter;
+  /** The user ID of any kind of writer. Empty in a channel without signatures. */
+  author?: string;
+  /** The seq of the message that is being answered, or zero. */
+  reply_to?: number;
+  /** Whether the caller may call Stop. */
+  can_stop?: boolean;
+  tool_calls?: ToolCall[];
 }
 
 export interface AnswerTextRequest {
@@ -4477,6 +4555,8 @@ export interface AnswerTextResponse {
   text?: string;
   /** If true, call again with the offset at which `text` ends. */
   more?: boolean;
+  /** For a bot's draft, the formatting of the whole text. */
+  entities?: TextEntity[];
 }
 
 export interface AnswerReceiptRequest {
@@ -4494,24 +4574,76 @@ export interface StopAnswerRequest {
 }
 
 export interface StopAnswerResponse {
+  /** The seq of an assistant's answer. Zero if it had already ended, and for other writers. */
   seq?: number;
 }
 
-/**
- * AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
- * every 10 seconds while no text arrives.
- */
-export interface AnswerPending {
+export interface ConfirmToolCallRequest {
+  conversation_id: number;
   /** The seq of the question. */
   question?: number;
-  /** The assistant's user ID. */
+  /** The `number` of the ToolCall. */
+  call?: number;
+  /** If false, the tool is not called, and the model is told so. */
+  allow?: boolean;
+  /** As in SendRequest. */
+  epoch?: string;
+}
+
+export type ConfirmToolCallResponse = Record<string, never>;
+
+export type ToolCallState =
+  | 'STATE_UNSPECIFIED'
+  /** The tool is not read-only, so the asker has 5 minutes to call Assistants.Confirm. */
+  | 'WAITING'
+  | 'RUNNING'
+  | 'DONE'
+  /** The tool reported an error. */
+  | 'FAILED'
+  /** The asker declined the call. Nothing was sent. */
+  | 'DECLINED'
+  /** The asker did not decide in time, or before the answer ended. Nothing was sent. */
+  | 'EXPIRED'
+  /** No usable result arrived. The tool may have run. */
+  | 'INTERRUPTED';
+
+/**
+ * A ToolCall is an assistant's call to a tool on one of the tenant's MCP servers. The server receives the arguments, the
+ * asker's user ID, and the conversation's ID, external ID and custom type.
+ */
+export interface ToolCall {
+  /** The position among the answer's calls, from 1. */
+  number?: number;
+  /** The name of the MCP server in the list of data processors. */
+  recipient?: string;
+  /** The tool's name. */
+  tool?: string;
+  /** The tool's name for display. */
+  title?: string;
+  /** A JSON object, exactly as it is sent. Only the asker sees it. */
+  arguments?: string;
+  /** Whether the MCP server declares that the tool changes nothing. */
+  read_only?: boolean;
+  state?: ToolCallState;
+}
+
+/**
+ * AnswerPending is sent to a conversation's members when a message starts to stream: an assistant is asked a question,
+ * a server key calls Streams.Start, or a bot sends a draft. Assistants.OpenAnswers has the details. For an assistant, the
+ * event is repeated every 10 seconds while no text arrives.
+ */
+export interface AnswerPending {
+  /** Identifies the answer. For an assistant it is the seq of the question, and otherwise the seq of this event. */
+  question?: number;
+  /** The assistant's user ID. Empty for other writers. */
   assistant?: string;
 }
 
 /**
  * AnswerChunk streams the next piece of an answer to the conversation's members. If `attempt` has
- * increased, generation restarted after a failure, so discard the text received so far. If `offset` is
- * past the end of your text, a chunk was lost; call Assistants.Text to fill the gap.
+ * increased, generation restarted or the text was rewritten, so discard the text received so far. If `offset` is
+ * past the end of your text, a chunk was lost; call Assistants.Text to fill the gap. In a thread, chunks have no text,
+ * so every chunk is such a gap.
  */
 export interface AnswerChunk {
   question?: number;
@@ -4519,6 +4651,16 @@ export interface AnswerChunk {
   /** The position of `text` in the answer, in UTF-16 code units. */
   offset?: number;
   text?: string;
+  /** For a bot's draft, if `text` is not empty: the formatting of the whole text. */
+  entities?: TextEntity[];
+}
+
+/**
+ * AnswerChanged is sent to the conversation's members when the tool calls of an answer in progress change. Call
+ * Assistants.OpenAnswers again.
+ */
+export interface AnswerChanged {
+  question?: number;
 }
 
 /**
@@ -4527,7 +4669,10 @@ export interface AnswerChunk {
  */
 export interface AnswerEnded {
   question?: number;
-  /** The seq of the answer. Zero if the question was deleted, or the asker or assistant left. */
+  /**
+   * The seq of the message. Zero if there is none, for example because the question was deleted, or the asker or the
+   * writer left.
+   */
   answer?: number;
 }
 
@@ -4547,10 +4692,10 @@ export type GrantScope =
   /** The tribes and meetups recommended to the user. */
   | 'RECOMMENDATIONS';
 
-/** A Grant allows an assistant to read certain data when it answers the user. */
+/** A Grant allows an assistant to read certain data when it answers the user, or an agent to use a chat. */
 export interface Grant {
   id?: number;
-  /** The assistant's user ID. */
+  /** The assistant's user ID, or the agent's ID. */
   assistant?: string;
   scope?: GrantScope;
   conversation_id?: number;
@@ -4565,6 +4710,8 @@ export interface Grant {
   until?: number;
   /** Whether the grant applies only to the next question. */
   once?: boolean;
+  /** Whether an agent may also send messages to the conversation. */
+  write?: boolean;
 }
 
 /** An AnswerSource identifies a message that an assistant has read or may read. */
@@ -4628,7 +4775,8 @@ export type AnswerReceiptField =
   | 'AREA'
   | 'RECOMMENDATIONS'
   /** The fact that the asker is a minor. Visible only to the asker. */
-  | 'IS_MINOR';
+  | 'IS_MINOR'
+  | 'TOOL_RESULTS';
 
 /** An AnswerReceipt lists the data that was sent to a model to produce an answer. */
 export interface AnswerReceipt {
@@ -4656,6 +4804,8 @@ export interface AnswerReceipt {
   forwarded?: boolean;
   /** The authors that the answer may quote. Never sent to clients. */
   authors?: QuotedAuthor[];
+  /** The calls that the model requested, in all attempts. */
+  tool_calls?: ToolCall[];
 }
 
 /** A QuotedAuthor refers to an author indirectly, so that it identifies no one after the author is erased. */
@@ -4669,11 +4819,13 @@ export interface QuotedAuthor {
   seqs?: number[];
 }
 
-/** An AssistantUse is the usage record of one question. */
+/** An AssistantUse is the usage record of one question, or of one tool call of an agent. */
 export interface AssistantUse {
   /** Unix milliseconds. */
   at?: number;
+  /** The assistant's user ID, or the agent's ID. */
   assistant?: string;
+  /** For an agent, its name. */
   model?: string;
   by_api?: boolean;
   scopes?: GrantScope[];
@@ -4687,6 +4839,12 @@ export interface AssistantUse {
   verdict?: string;
   prompt_tokens?: number;
   answer_tokens?: number;
+  /** The tool that an agent called, such as "search_messages". `ending` is then COMPLETE, or REFUSED if the call failed. */
+  agent_tool?: string;
+  /** What the agent's tool call returned. */
+  receipt?: AnswerReceipt;
+  /** The message that the agent's tool call sent. */
+  sent?: AnswerSource;
 }
 
 /**
@@ -4704,6 +4862,11 @@ export interface ListUsageRequest {
   /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
   limit?: number;
+  /**
+   * If set, only the records of this assistant or agent are returned. A page can then be short or empty, so keep paging
+   * until the cursor is empty.
+   */
+  assistant?: string;
 }
 
 export interface AuditUsageRequest {
@@ -4723,15 +4886,115 @@ export interface UseItem {
   texts?: UseTexts;
 }
 
-/**
- * BotDraftChanged is sent to a user while a bot generates a message for their direct conversation. Show it
- * for 30 seconds, or until the bot's next draft or message.
- */
-export interface BotDraftChanged {
-  /** The whole text so far. If it is empty, show a placeholder such as "Thinking…". */
-  text?: Text;
-  /** The conversation's last seq. Ignore the draft if the bot has sent a later message. */
-  after_seq?: number;
+export interface DescribeAgentRequest {
+  request?: string;
+}
+
+export interface DescribeAgentResponse {
+  /** The name that the agent has chosen. Nobody has verified it. */
+  name?: string;
+  /** The host that receives the authorization code, or the URL scheme of an app. Always show it. */
+  redirect_host?: string;
+  /** Whether the code goes to a program on the user's device, which can claim any name. */
+  local?: boolean;
+  /** Whether the agent asks to send messages. */
+  wants_write?: boolean;
+  /** The value to pass to Approve. */
+  ticket?: string;
+  /** The URL to open if the user declines. */
+  deny_url?: string;
+}
+
+export interface ApproveAgentRequest {
+  ticket?: string;
+  /** 1 to 50 chats. The caller must be a member of each. */
+  conversation_ids?: number[];
+  /** Whether the agent may send messages to these chats. Ignored unless it has asked to. */
+  write?: boolean;
+}
+
+export interface ApproveAgentResponse {
+  redirect_url?: string;
+}
+
+export type ListAgentsRequest = Record<string, never>;
+
+export interface ListAgentsResponse {
+  agents?: AgentItem[];
+  /** Whether the caller can connect agents, after giving consent. */
+  available?: boolean;
+  /** Whether the caller has consented to the purpose "agents". */
+  agreed?: boolean;
+}
+
+export interface AgentItem {
+  /** Starts with "agent~". It is the `assistant` of the agent's grants and usage records. */
+  agent_id?: string;
+  name?: string;
+  redirect_host?: string;
+  write?: boolean;
+  /** Unix milliseconds. */
+  connected_at?: number;
+  /** One for each chat. */
+  grants?: Grant[];
+}
+
+export interface SetAgentChatsRequest {
+  request_id?: string;
+  agent_id?: string;
+  /** Up to 50 chats. The caller must be a member of each new one. */
+  conversation_ids?: number[];
+}
+
+export type SetAgentChatsResponse = Record<string, never>;
+
+export interface DisconnectAgentRequest {
+  request_id?: string;
+  agent_id?: string;
+}
+
+export type DisconnectAgentResponse = Record<string, never>;
+
+export interface StartStreamRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Optional. The seq of the message that the stream answers. Only its author and moderators can then stop the stream. */
+  reply_to?: number;
+  /** Optional. For `generated.provider`. Up to 64 characters. */
+  provider?: string;
+  /** Optional. For `generated.model`. Up to 64 characters. */
+  model?: string;
+  /** As in SendRequest. */
+  epoch?: string;
+}
+
+export interface StartStreamResponse {
+  /** Events and the Assistants service call it `question`. */
+  stream_id?: number;
+}
+
+export interface WriteStreamRequest {
+  conversation_id: number;
+  stream_id?: number;
+  /** The whole text so far, in Markdown. Up to 32 KiB. */
+  text?: string;
+}
+
+export type WriteStreamResponse = Record<string, never>;
+
+export interface FinishStreamRequest {
+  conversation_id: number;
+  request_id?: string;
+  stream_id?: number;
+  /** The whole text. If it is too long for a message, see `generated.more`. */
+  text?: string;
+  /** From COMPLETE, the default, to FAILED. */
+  ending?: GeneratedEnding;
+}
+
+export interface FinishStreamResponse {
+  /** The seq of the message, or zero if the text was blank. */
+  seq?: number;
 }
 
 export interface CreatePollRequest {
@@ -5078,7 +5341,8 @@ export type BotUpdateKind =
   | 'SHIPPING_QUERY'
   | 'PRE_CHECKOUT_QUERY'
   /** Delivered as a message with `successful_payment`. */
-  | 'SUCCESSFUL_PAYMENT';
+  | 'SUCCESSFUL_PAYMENT'
+  | 'STOPPED_MESSAGE_GENERATION';
 
 /** A Status is the bot's membership in a chat. */
 export type BotUpdateStatus =
@@ -5114,6 +5378,7 @@ export interface BotUpdate {
   poll_options?: number[];
   old_status?: BotUpdateStatus;
   new_status?: BotUpdateStatus;
+  draft_id?: number;
 }
 
 export interface AllowInlineBotRequest {

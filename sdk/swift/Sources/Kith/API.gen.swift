@@ -1205,7 +1205,7 @@ extension API {
         public static var unspecified: Self { Self(rawValue: "ENDING_UNSPECIFIED") }
         public static var complete: Self { Self(rawValue: "COMPLETE") }
         public static var stopped: Self { Self(rawValue: "STOPPED") }
-        /// The model exceeded its `first_token_timeout` or `silence` timeout.
+        /// The model exceeded its `first_token_timeout` or `silence` timeout, or a stream's writer went silent.
         public static var silent: Self { Self(rawValue: "SILENT") }
         /// Generation reached the 30-minute limit.
         public static var tooLong: Self { Self(rawValue: "TOO_LONG") }
@@ -5089,8 +5089,13 @@ extension API {
         public var more: Bool
         /// The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies.
         public var care: Bool
+        /// The app's own agent wrote the message, with the Streams service. It has no receipt.
+        public var external: Bool
+        /// Whether an agent sent the message for its author. `provider` is then the agent's name, which nobody has verified. Show
+        /// it as "via NAME". The message is not an assistant's answer, and an edit keeps the label.
+        public var agent: Bool
 
-        public init(provider: String = "", model: String = "", id: String = "", ending: GeneratedEnding = .unspecified, notice: Bool = false, more: Bool = false, care: Bool = false) {
+        public init(provider: String = "", model: String = "", id: String = "", ending: GeneratedEnding = .unspecified, notice: Bool = false, more: Bool = false, care: Bool = false, external: Bool = false, agent: Bool = false) {
             self.provider = provider
             self.model = model
             self.id = id
@@ -5098,6 +5103,8 @@ extension API {
             self.notice = notice
             self.more = more
             self.care = care
+            self.external = external
+            self.agent = agent
         }
 
         public init(from decoder: any Decoder) throws {
@@ -5109,6 +5116,8 @@ extension API {
             self.notice = try json.decode("notice", false)
             self.more = try json.decode("more", false)
             self.care = try json.decode("care", false)
+            self.external = try json.decode("external", false)
+            self.agent = try json.decode("agent", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -5120,6 +5129,8 @@ extension API {
             try json.encode("notice", self.notice, unless: false)
             try json.encode("more", self.more, unless: false)
             try json.encode("care", self.care, unless: false)
+            try json.encode("external", self.external, unless: false)
+            try json.encode("agent", self.agent, unless: false)
         }
     }
 
@@ -12737,7 +12748,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "87ccb166dac36100"
+    static let schemaVersion = "5aa37971b05636c7"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
@@ -12755,11 +12766,20 @@ extension API {
         case "Assistants.Text": [.query]
         case "Assistants.Receipt": [.query]
         case "Assistants.Stop": [.epoch]
+        case "Assistants.Confirm": [.epoch]
         case "Assistants.Grant": [.epoch]
         case "Assistants.Revoke": [.requestId, .whileRestricted]
         case "Assistants.Grants": [.query]
         case "Assistants.Usage": [.query, .whileRestricted]
         case "Assistants.Audit": [.httpOnly]
+        case "Agents.Describe": [.httpOnly, .query]
+        case "Agents.Approve": [.httpOnly]
+        case "Agents.List": [.query, .whileRestricted]
+        case "Agents.SetChats": [.requestId]
+        case "Agents.Disconnect": [.requestId, .whileRestricted]
+        case "Streams.Start": [.epoch, .requestId]
+        case "Streams.Write": []
+        case "Streams.Finish": [.requestId]
         case "Polls.Create": [.epoch, .requestId]
         case "Polls.Vote": [.epoch, .requestId]
         case "Polls.Close": [.epoch, .requestId]

@@ -56,7 +56,7 @@ public final class Api {
     }
   }
 
-  /** Assistants are users whose messages are written by a language model. Their user IDs start with "assistant~". To ask a question, open a direct conversation with an assistant (Directs.Open) and send a text message. In a group, add the assistant, then mention it or reply to it. The asker must first consent to the purpose "assistants" (Consents.Give). <p>Answers are streamed: AnswerPending announces the answer, and AnswerChunk signals carry its text. The answer is then stored exactly once, as a reply to the question with `generated` set, and AnswerEnded follows. A marker such as [3] in the text cites the third source in the answer's receipt. <p>The model sees only the question, the preceding chat history (in a group, the message being replied to), and data that the asker has granted access to. <p>If the provider or the server fails, the answer starts over with a higher `attempt`, for up to three attempts. After a crash, that can take 20 seconds. Forwards, search and push notifications have only the part of an answer that fits in its message. A user has one direct conversation with each assistant. <p>An assistant reads only the caption of an image or file; without one, the answer ends with NO_TEXT. An answer is visible to everyone who is a member when it finishes. In a group, it can contain links only if both the assistant and the asker may send them. Its text is discarded if the chat's auto-delete timer is turned off or extended meanwhile. When the asker deletes their account, the answers in groups are deleted or kept along with the asker's messages. */
+  /** Assistants are users whose messages are written by a language model. Their user IDs start with "assistant~". To ask a question, open a direct conversation with an assistant (Directs.Open) and send a text message. In a group, add the assistant, then mention it or reply to it. The asker must first consent to the purpose "assistants" (Consents.Give). <p>Answers are streamed: AnswerPending announces the answer, and AnswerChunk signals carry its text. The answer is then stored exactly once, as a reply to the question with `generated` set, and AnswerEnded follows. A marker such as [3] in the text cites the third source in the answer's receipt. <p>The model sees only the question, the preceding chat history (in a group, the message being replied to), and data that the asker has granted access to. If the tenant has MCP servers, it can also call their tools: see ToolCall. <p>If the provider or the server fails, the answer starts over with a higher `attempt`, for up to three attempts. After a crash, that can take 20 seconds. Forwards, search and push notifications have only the part of an answer that fits in its message. A user has one direct conversation with each assistant. <p>An assistant reads only the caption of an image or file; without one, the answer ends with NO_TEXT. An answer is visible to everyone who is a member when it finishes. In a group, it can contain links only if both the assistant and the asker may send them. Its text is discarded if the chat's auto-delete timer is turned off or extended meanwhile. When the asker deletes their account, the answers in groups are deleted or kept along with the asker's messages. */
   public static final class Assistants {
     private Assistants() {}
 
@@ -65,7 +65,7 @@ public final class Api {
       return new Method<>("Assistants.List", ListAssistantsRequest.getDefaultInstance(), ListAssistantsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Assistants.OpenAnswers returns the answers that are still being generated in a conversation. The caller must be a member. */
+    /** Assistants.OpenAnswers returns the messages that are being streamed in a conversation or a thread: assistants' answers, Streams, and bots' drafts. The caller must be a member. */
     public static Method<OpenAnswersRequest, OpenAnswersResponse> openAnswers() {
       return new Method<>("Assistants.OpenAnswers", OpenAnswersRequest.getDefaultInstance(), OpenAnswersResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -80,9 +80,14 @@ public final class Api {
       return new Method<>("Assistants.Receipt", AnswerReceiptRequest.getDefaultInstance(), AnswerReceipt.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Assistants.Stop ends an answer early and keeps the text generated so far. The caller must be the asker or have the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Stopping a finished answer has no effect. */
+    /** Assistants.Stop ends an answer early and keeps the text generated so far. The caller must be the asker or have the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Anyone who can write may stop a stream that has no asker. A bot's draft can be stopped only if the bot allows it, and its text is not kept. Stopping a finished answer has no effect. */
     public static Method<StopAnswerRequest, StopAnswerResponse> stop() {
       return new Method<>("Assistants.Stop", StopAnswerRequest.getDefaultInstance(), StopAnswerResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Assistants.Confirm allows or declines a tool call in the state WAITING. Only the asker can call it. It fails with `tool_call_not_waiting` if the call has been decided otherwise or has expired, or if the answer has ended. */
+    public static Method<ConfirmToolCallRequest, ConfirmToolCallResponse> confirm() {
+      return new Method<>("Assistants.Confirm", ConfirmToolCallRequest.getDefaultInstance(), ConfirmToolCallResponse.getDefaultInstance(), 0, 0, 1);
     }
 
     /** Assistants.Grant allows an assistant to read certain data when it answers the caller. It replaces an existing grant with the same scope and conversation. In a group, the assistant uses only grants for that group, because all members see the answer. It also skips the messages and threads that some members, or a public group's visitors, cannot read. <p>The model receives each message's text, including spoilers, its link, and the first word of its author's name. For a meetup, it also receives the dates, but never the location. <p>The context of one question is limited to the assistant's `context_bytes` and 500 messages. Comments can use half of it, plus any space that posts leave unused. A model can read or search only the latest 100 comments on each of the latest 100 posts that have comments. <p>A mention of a user whom the asker does not know becomes "somebody", unless that user's own message appears earlier in the context. Members of the same open tribe count as strangers. A name in plain text is not a mention, and is sent to the model. <p>It fails with `assistant_consent_required` if the caller has not consented to the purpose "assistants", and with `too_many_grants` if the caller already has 20 grants. <p>It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation. */
@@ -95,12 +100,12 @@ public final class Api {
       return new Method<>("Assistants.Revoke", RevokeGrantRequest.getDefaultInstance(), RevokeGrantResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
 
-    /** Assistants.Grants returns the caller's active grants, newest first. */
+    /** Assistants.Grants returns the caller's active grants to assistants, newest first. Agents.List returns those to agents. */
     public static Method<ListGrantsRequest, ListGrantsResponse> grants() {
       return new Method<>("Assistants.Grants", ListGrantsRequest.getDefaultInstance(), ListGrantsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Assistants.Usage returns a page of the caller's usage records, one per question, newest first. A record has the time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`. <p>A record includes the text of the question and the answer only if an adult has given the "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or deletes the question. Text is never recorded for questions in groups, protected or disappearing questions, or answers that are based on other users' messages. */
+    /** Assistants.Usage returns a page of the caller's usage records, one per question, newest first. A record has the time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`. Each tool call of an agent also has a record, with the messages that it read or sent. <p>A record includes the text of the question and the answer only if an adult has given the "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or deletes the question. Text is never recorded for questions in groups, protected or disappearing questions, or answers that are based on other users' messages. */
     public static Method<ListUsageRequest, ListUsageResponse> usage() {
       return new Method<>("Assistants.Usage", ListUsageRequest.getDefaultInstance(), ListUsageResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
@@ -108,6 +113,56 @@ public final class Api {
     /** Assistants.Audit returns a page of a user's usage records to a server key with the `moderate` scope. The access is recorded in the user's security log. <p>HTTP only. Requires a server key. */
     public static Method<AuditUsageRequest, ListUsageResponse> audit() {
       return new Method<>("Assistants.Audit", AuditUsageRequest.getDefaultInstance(), ListUsageResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
+    }
+  }
+
+  /** Agents manages the AI agents that a user has connected to the server's MCP endpoint, /mcp. An agent signs in with OAuth, and the user chooses the chats that it may read, and whether it may send messages to them. <p>An agent's access consists of Grant rows, and it reads only what an assistant could read with them. Assistants.Usage lists its tool calls, each with a receipt. GrantsChanged announces every change of an agent or its chats. <p>Only adults who have consented to the purpose "agents" can connect an agent, and only if the tenant has an assistant. An agent is disconnected if it does not refresh its token for 30 days, if the user withdraws that consent or reports an unrecognized device, or if the device that approved the agent, or all other devices, are signed out remotely. */
+  public static final class Agents {
+    private Agents() {}
+
+    /** Agents.Describe validates an agent's authorization request, and returns what to show to the user before Approve. The server's authorization endpoint passes the request to the web client, in the route #/connect-agent/REQUEST. <p>It fails with `agent_request_invalid` if the request is malformed or older than 30 minutes, and with `agent_metadata_unavailable` if the agent's client ID metadata document cannot be fetched. <p>HTTP only. */
+    public static Method<DescribeAgentRequest, DescribeAgentResponse> describe() {
+      return new Method<>("Agents.Describe", DescribeAgentRequest.getDefaultInstance(), DescribeAgentResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
+    }
+
+    /** Agents.Approve connects the agent, and returns the URL that passes the authorization code to it. The agent must redeem the code within 5 minutes. <p>It fails with `agent_consent_required` without consent, with `agents_adults_only` for a minor, and with `too_many_agents` if the caller has 10 agents. It fails with `encrypted_chat_unsupported` for an encrypted chat. <p>HTTP only. */
+    public static Method<ApproveAgentRequest, ApproveAgentResponse> approve() {
+      return new Method<>("Agents.Approve", ApproveAgentRequest.getDefaultInstance(), ApproveAgentResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Agents.List returns the caller's agents with their grants, newest first. */
+    public static Method<ListAgentsRequest, ListAgentsResponse> list() {
+      return new Method<>("Agents.List", ListAgentsRequest.getDefaultInstance(), ListAgentsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Agents.SetChats replaces the chats of one of the caller's agents. A running tool call that has read a removed chat fails. An agent also loses a chat when the user leaves it. */
+    public static Method<SetAgentChatsRequest, SetAgentChatsResponse> setChats() {
+      return new Method<>("Agents.SetChats", SetAgentChatsRequest.getDefaultInstance(), SetAgentChatsResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Agents.Disconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running tool calls fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect. */
+    public static Method<DisconnectAgentRequest, DisconnectAgentResponse> disconnect() {
+      return new Method<>("Agents.Disconnect", DisconnectAgentRequest.getDefaultInstance(), DisconnectAgentResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+  }
+
+  /** Streams lets your own agent show a message while it is being written, in a direct conversation, a group, a channel or a thread. Call it with a server key that acts as the agent's user. Other callers get `stream_requires_key`. <p>Readers get a stream in the same way as an assistant's answer: see AnswerPending. Its text is kept only in memory, and ends as one message with `generated` set. <p>The server ends a stream that gets no Write for a minute, or that lasts 30 minutes, and so does Assistants.Stop. The text so far then becomes the message. If there is no text, or the writer can no longer send it, there is no message. */
+  public static final class Streams {
+    private Streams() {}
+
+    /** Streams.Start opens a stream and emits AnswerPending. The caller needs the SEND right. It fails with `too_many_open_answers` if the conversation already has 32 streams and answers in progress. */
+    public static Method<StartStreamRequest, StartStreamResponse> start() {
+      return new Method<>("Streams.Start", StartStreamRequest.getDefaultInstance(), StartStreamResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Streams.Write replaces the text of a stream. Readers receive only what has changed. Wait for each call before you make the next, and repeat the last text if you have nothing new for 30 seconds. It fails with `stream_ended` once a reader has stopped the stream, or the server has ended it. <p>A stream accepts 20 calls per second. They have their own rate limit, which is 100 times that of the key. */
+    public static Method<WriteStreamRequest, WriteStreamResponse> write() {
+      return new Method<>("Streams.Write", WriteStreamRequest.getDefaultInstance(), WriteStreamResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Streams.Finish sends the final text as a message and emits AnswerEnded. If the text is blank, it sends no message. It fails with `stream_ended` like Write. */
+    public static Method<FinishStreamRequest, FinishStreamResponse> finish() {
+      return new Method<>("Streams.Finish", FinishStreamRequest.getDefaultInstance(), FinishStreamResponse.getDefaultInstance(), 0, 2, 1);
     }
   }
 
@@ -2896,7 +2951,9 @@ public final class Api {
       case "Messages.ClearHistory": return 120;
       case "Messages.Forward": return 120;
       case "Assistants.Stop": return 120;
+      case "Assistants.Confirm": return 120;
       case "Assistants.Grant": return 120;
+      case "Streams.Start": return 120;
       case "Polls.Create": return 120;
       case "Polls.Vote": return 120;
       case "Polls.Close": return 120;

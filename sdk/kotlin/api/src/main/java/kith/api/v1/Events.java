@@ -128,6 +128,7 @@ public final class Events {
       case 737: return AnswerChunk.parseFrom(body);
       case 738: return AnswerEnded.parseFrom(body);
       case 739: return GrantsChanged.parseFrom(body);
+      case 740: return AnswerChanged.parseFrom(body);
       case 752: return RemindersChanged.parseFrom(body);
       case 753: return ReminderDue.parseFrom(body);
       case 805: return PushGivenUp.parseFrom(body);
@@ -154,7 +155,6 @@ public final class Events {
       case 1106: return SecurityEmailDue.parseFrom(body);
       case 1152: return OwnBotsChanged.parseFrom(body);
       case 1153: return CallbackAnswered.parseFrom(body);
-      case 1224: return BotDraftChanged.parseFrom(body);
       case 1248: return PremiumChanged.parseFrom(body);
       case 1249: return PremiumRefreshDue.parseFrom(body);
       case 1256: return AdChanged.parseFrom(body);
