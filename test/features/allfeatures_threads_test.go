@@ -44,10 +44,11 @@ var threadExceptions = []sim.ThreadException{{
 	Methods: "Reactions.React", Differences: "omits:ReactionCountsChanged",
 	Why: "A thread's subscribers get Commented instead.",
 }, {
-	Methods: "Messages.Send Assistants.Begin Assistants.Write", Differences: "omits:Answer* omits:MessageSent", Given: "assistant~",
-	Why: "An assistant answers only in the chat itself, where every member can see that a model was asked.",
+	Methods: "Messages.Send Assistants.*", Given: "assistant~",
+	Differences: "omits:Answer* omits:MessageSent accepts:cannot_stop_answer refuses:tool_call_not_waiting",
+	Why:         "An assistant answers only in the chat itself, where every member can see that a model was asked.",
 }, {
-	Methods: "Assistants.History Assistants.Stop Assistants.Text Assistants.Receipt", Differences: "refuses:*_not_found",
+	Methods: "Assistants.History Assistants.Text Assistants.Receipt", Differences: "refuses:*_not_found",
 	Why: "A thread has no questions or answers, because an assistant answers only in the chat itself.",
 }, {
 	Methods: "Cases.Get", Differences: "hides", Given: "include_earlier",
