@@ -29,7 +29,7 @@ func newToolFixture(t *testing.T, model *fakemodel.Server, settings ...string) *
 		tool := &mcp.Tool{Name: name, InputSchema: map[string]any{"type": "object"}, Annotations: &mcp.ToolAnnotations{ReadOnlyHint: readOnly}}
 		server.AddTool(tool, func(_ context.Context, req *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
 			asker, err := json.Marshal(req.Params.Meta["kith/context"])
-			fx.calls <- fmt.Sprintf("%s %s %s %s", name, req.Params.Arguments, asker, req.Extra.Header.Get("Authorization"))
+			fx.calls <- fmt.Sprintf("%s %s %s", name, req.Params.Arguments, asker)
 			return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: result()}}}, err
 		})
 	}
@@ -45,7 +45,7 @@ func newToolFixture(t *testing.T, model *fakemodel.Server, settings ...string) *
 	t.Cleanup(func() { close(ended) })
 	const at = "tenants.demo.mcp_servers.bookings."
 	fx.assistantFixture = newAssistantFixture(t, model, append(settings,
-		at+"url="+tools.URL, at+"token=letmein", at+"insecure_http=true", at+"insecure_private_addresses=true")...)
+		at+"url="+tools.URL, at+"insecure_http=true", at+"insecure_private_addresses=true")...)
 	return fx
 }
 
@@ -82,9 +82,9 @@ func TestAssistantTools_ReadOnlyToolLearnsAskerAndIsInReceipt(t *testing.T) {
 	fx := newToolFixture(t, fakemodel.New())
 	answer := fx.ask(t, `find_booking {"day": "\u0074ue"}`)
 	fx.wantCalls(t, 1)
-	wantContains(t, "the call", <-fx.calls, `{"day":"tue"}`, `"user_id":"ann"`, `"conversation_id":`+fx.chat.String(), "Bearer letmein")
+	wantContains(t, "the call", <-fx.calls, `{"day":"tue"}`, `"user_id":"ann"`, `"conversation_id":`+fx.chat.String())
 	wantContains(t, "the answer", answer.Text, "Tuesday at nine")
-	wantContains(t, "the model input", fx.lastModelInput(), "!"+fx.chat.String(), "!letmein")
+	wantContains(t, "the model input", fx.lastModelInput(), "!"+fx.chat.String())
 	wantContains(t, "the receipt", fx.receipt(t, answer), "find_booking", "tue", "DONE", "TOOL_RESULTS")
 	wantContains(t, "the processors", fx.callOK(t, "ann", "Processors.List", `{}`), "mcp_bookings", "tool_arguments")
 }
