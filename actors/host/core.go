@@ -302,6 +302,7 @@ func (c *Core) beginEpoch(view entity.Reader) error {
 // dropped.
 func (c *Core) End() {
 	c.ended.Store(true)
+	c.steppedTexts.reset(nil)
 	c.Replica.core.CompareAndSwap(c, nil)
 	c.metrics.entities.Set(0)
 	c.metrics.tells.Set(0)

@@ -63,7 +63,7 @@ func (p *PartialTexts) Get(in entity.Ref, id uint64) entity.PartialText {
 }
 
 // Apply appends the chunks among events, and drops the texts that they end. After a lost chunk, a text stops growing
-// until its next attempt.
+// until a chunk repeats it from the start.
 func (p *PartialTexts) Apply(events []*entity.Event) {
 	for _, e := range events {
 		switch body := e.Body.(type) {
@@ -89,21 +89,29 @@ func (p *PartialTexts) append(key partialKey, chunk *pb.AnswerChunk, at int64) {
 		if err != nil {
 			return
 		}
-		t = &partialText{PartialText: entity.PartialText{Attempt: chunk.Attempt}, lease: lease}
+		t = &partialText{PartialText: entity.PartialText{Attempt: chunk.Attempt, At: at}, lease: lease}
 		p.texts[key] = t
 	}
-	t.At = at
-	if chunk.Offset != t.Length || chunk.Text == "" {
+	more := chunk.Text
+	switch {
+	case chunk.Offset == t.Length:
+		t.At = at
+	case chunk.Offset == 0 && len(more) > len(t.Text):
+		more = more[len(t.Text):]
+	default:
 		return
 	}
-	if t.lease.Resize(int64(partialOverhead+len(t.Text)+len(chunk.Text))) != nil {
+	if more == "" {
+		return
+	}
+	if t.lease.Resize(int64(partialOverhead+len(t.Text)+len(more))) != nil {
 		p.drop(key)
 		return
 	}
-	t.builder.WriteString(chunk.Text)
+	t.builder.WriteString(more)
 	t.Text = t.builder.String()
 	t.Entities = chunk.Entities
-	for _, r := range chunk.Text {
+	for _, r := range more {
 		t.Length += uint32(utf16.RuneLen(r))
 	}
 }

@@ -35,6 +35,10 @@ func TestPartialTexts_HoldPrefixDespiteLostAndRepeatedChunks(t *testing.T) {
 		if got := texts.Get(in, 5); got.Text != want || int(got.Length) != len(utf16.Encode([]rune(want))) {
 			t.Fatalf("seed %d: text = %+v, want %q", seed, got, want)
 		}
+		texts.Apply(chunkEvent(in, 2, &pb.AnswerChunk{Question: 5, Attempt: 1, Text: whole}))
+		if got := texts.Get(in, 5); got.Text != whole || want != "" && got.At != 1 {
+			t.Fatalf("seed %d: after it was repeated, text = %+v, want %q and the time of its last new chunk", seed, got, whole)
+		}
 	}
 }
 

@@ -16,7 +16,8 @@ func (c Config) checkMCPServers(k *checker, tenant string) {
 	for _, name := range slices.Sorted(maps.Keys(servers)) {
 		k.lines(key+"."+name+".", servers[name].Validate(name))
 		for _, assistant := range servers[name].Assistants {
-			if a, ok := c.Assistants[assistant]; !ok || !a.Serves(tenant) {
+			// A stored tenant is checked without the assistants, because the operator can remove one at any time.
+			if a, ok := c.Assistants[assistant]; c.Assistants != nil && (!ok || !a.Serves(tenant)) {
 				k.refuse("%s.%s.assistants contains %s, which is not one of the tenant's assistants", key, name, quote(assistant))
 			}
 		}

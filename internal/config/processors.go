@@ -104,9 +104,13 @@ func (c Config) recipientsOf(tenant string) map[string][]string {
 		if p.IsOutside(c.Region) {
 			all[user.CrossBorder.Name] = append(all[user.CrossBorder.Name], p.Use.Title()+": "+p.Identity()+", "+p.Region)
 		}
+		identity := p.Identity()
+		if p.Use == processors.MCPServer { // Unrelated servers can share a domain, or have none.
+			identity += " · " + p.Called
+		}
 		// The push consent names no provider, because the device determines it.
-		if purpose := purposeOf(p); purpose != "" && purpose != "push" && !slices.Contains(all[purpose], p.Identity()) {
-			all[purpose] = append(all[purpose], p.Identity())
+		if purpose := purposeOf(p); purpose != "" && purpose != "push" && !slices.Contains(all[purpose], identity) {
+			all[purpose] = append(all[purpose], identity)
 		}
 	}
 	return all

@@ -62,7 +62,7 @@ func IsTenantName(name string) bool { return tenantName.MatchString(name) }
 // IsSecretSetting reports whether a stored tenant's setting must be encrypted and never shown. That
 // includes URLs, because some embed a secret.
 func IsSecretSetting(key string) bool {
-	return slices.Contains([]string{".secret", ".key", ".url", ".stripe_secret", ".webhook_secret"}, path.Ext(key))
+	return slices.Contains([]string{".secret", ".token", ".key", ".url", ".stripe_secret", ".webhook_secret"}, path.Ext(key))
 }
 
 // StoredTenant decodes and validates the settings of a stored tenant, and returns them with the tenant's

@@ -86,7 +86,8 @@ func TestAssistant_GetsOnlyGrantableData(t *testing.T) {
 		if err := Assistant(scopes).Admit([]pb.AnswerReceipt_Field{field}); err != nil && n != 0 {
 			t.Error(err)
 		}
-		always := field == pb.AnswerReceipt_QUESTION || field == pb.AnswerReceipt_TALK || field == pb.AnswerReceipt_IS_MINOR
+		always := field == pb.AnswerReceipt_QUESTION || field == pb.AnswerReceipt_TALK || field == pb.AnswerReceipt_IS_MINOR ||
+			field == pb.AnswerReceipt_TOOL_RESULTS
 		if err := Assistant(nil).Admit([]pb.AnswerReceipt_Field{field}); (err == nil) != always {
 			t.Errorf("with everything withheld, Admit(%v) = %v", field, err)
 		}

@@ -21,7 +21,7 @@ type MessageGenerationStopped struct {
 	DraftID         int64 `json:"draft_id"`
 }
 
-// sendMessageDraft counts only toward the bot's request rate limit, because bots send many drafts per message.
+// sendMessageDraft does not count toward the limits for messages, because bots send many drafts per message.
 // Unlike Telegram, Kith also accepts drafts in groups and channels.
 func sendMessageDraft(r *request, p *sendMessageDraftParams) (bool, error) {
 	chat, err := r.resolveChat(p.ChatID)
@@ -33,6 +33,8 @@ func sendMessageDraft(r *request, p *sendMessageDraftParams) (bool, error) {
 		return false, err
 	case p.DraftID == 0:
 		return false, badRequest("draft_id must be non-zero")
+	case chat.peer == nil && !r.takeGroupDraft(chat): // The next draft or the message has the whole text.
+		return true, nil
 	}
 	req := &pb.SendBotDraftRequest{ConversationId: chat.conversation, DraftId: p.DraftID, CanStop: p.CanStop}
 	if strings.TrimSpace(p.Text) != "" {

@@ -16,6 +16,8 @@ const (
 	chatBurst = 20
 	// minBotBurst lets a bot answer a full batch of updates at once.
 	minBotBurst = 100
+	// groupDraftInterval limits the drafts that a bot shows in a group or channel, where each goes to all members.
+	groupDraftInterval = 200 * time.Millisecond
 )
 
 // limits holds the token buckets of all bots on this node.
@@ -24,6 +26,7 @@ type limits struct {
 	messages     ratelimit.Buckets[entity.Ref]   // by bot
 	chatMessages ratelimit.Buckets[botChat]
 	chatEdits    ratelimit.Buckets[botChat]
+	groupDrafts  ratelimit.Buckets[botChat]
 }
 
 type botChat struct {
@@ -34,7 +37,7 @@ type botChat struct {
 func newLimits() limits {
 	return limits{
 		failures: ratelimit.NewBuckets[netip.Prefix](), messages: ratelimit.NewBuckets[entity.Ref](),
-		chatMessages: ratelimit.NewBuckets[botChat](), chatEdits: ratelimit.NewBuckets[botChat](),
+		chatMessages: ratelimit.NewBuckets[botChat](), chatEdits: ratelimit.NewBuckets[botChat](), groupDrafts: ratelimit.NewBuckets[botChat](),
 	}
 }
 
@@ -84,6 +87,12 @@ func (r *request) messageRates(chat chatRef) (inChat, total ratelimit.Rate) {
 func (r *request) takeEdit(chat chatRef) error {
 	rate := chatRate(ratelimit.BotChatMessagesPerMinute.Of(r.bot.policy))
 	return rateError(r.limits.chatEdits.Take(botChat{r.bot.caller.Ref(), cmp.Or(chat.group, chat.conversation)}, rate, r.Now()))
+}
+
+// takeGroupDraft charges one draft, and reports whether it is within the limit.
+func (r *request) takeGroupDraft(chat chatRef) bool {
+	key := botChat{r.bot.caller.Ref(), cmp.Or(chat.group, chat.conversation)}
+	return r.limits.groupDrafts.Take(key, ratelimit.Rate{Each: groupDraftInterval, Burst: chatBurst}, r.Now()) == 0
 }
 
 // takeLookup applies the rate limit of Profiles.Find to another way of learning that a username is taken.

@@ -176,7 +176,8 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending, lastPiece s
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	asked := tx.Event(question)
 	whole := ""
-	if keepsText(ending) && conversation.KeepsLonger(tx, asked.Body.(*pb.MessageSent).AutoDeleteSeconds) {
+	outlivesQuestion := conversation.KeepsLonger(tx, asked.Body.(*pb.MessageSent).AutoDeleteSeconds)
+	if keepsText(ending) && outlivesQuestion {
 		ending = pb.Generated_WITHDRAWN // The answer could quote a disappearing question and outlive it.
 	}
 	if keepsText(ending) {
@@ -211,6 +212,9 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending, lastPiece s
 	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
 		r = proto.CloneOf(r)
 		settleCalls(r)
+		if outlivesQuestion {
+			clearArguments(r)
+		}
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)
 	}
 	closeAnswer(tx, question, seq)

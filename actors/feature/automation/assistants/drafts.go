@@ -3,6 +3,8 @@ package assistants
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/conversation"
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
@@ -23,14 +25,18 @@ func sendDraft(tx *entity.Tx, req *pb.SendBotDraftRequest) (*pb.SendBotDraftResp
 		return nil, err
 	}
 	id, draft := draftOf(tx, me)
-	if draft != nil && draft.DraftId == req.DraftId && draft.Ending != 0 {
+	switch {
+	case draft != nil && draft.Ending != 0 && draft.DraftId == req.DraftId:
 		return &pb.SendBotDraftResponse{}, nil
-	}
-	if draft == nil || draft.DraftId != req.DraftId || draft.CanStop != req.CanStop {
+	case draft == nil || draft.Ending != 0:
 		endDraft(tx)
 		if id, err = openStream(tx, &pb.OpenAnswer{Writer: byBot, Author: me.Number, DraftId: req.DraftId, CanStop: req.CanStop}); err != nil {
 			return nil, err
 		}
+	case draft.DraftId != req.DraftId: // It continues the same stream, so that a bot cannot flood the log.
+		draft = proto.CloneOf(draft)
+		draft.DraftId = req.DraftId
+		openAnswers.Put(tx, pb.OpenAnswerKey{Seq: id}, draft)
 	}
 	return &pb.SendBotDraftResponse{}, replaceText(tx, id, req.Text)
 }

@@ -26,6 +26,8 @@ const (
 	// checkInterval is how often a streamed message is checked for a stall. At this interval, one timer for each has a
 	// negligible cost.
 	checkInterval = 10 * time.Second
+	// threadSignalInterval keeps a thread's readers well below their request rate limit.
+	threadSignalInterval = 250 * time.Millisecond
 	// partBytes is the size of an AnswerPart.
 	partBytes = 4 << 10
 )
@@ -51,7 +53,7 @@ func listOpenAnswers(v *entity.View, _ *pb.OpenAnswersRequest) (*pb.OpenAnswersR
 	resp := &pb.OpenAnswersResponse{}
 	scope := v.ReadScope(v.Caller())
 	for key, a := range openAnswers.Scan(v, nil) {
-		if conversation.IsThread(v) && !scope.Allows(key.Seq) {
+		if isHidden(v, key.Seq) {
 			continue
 		}
 		partial := partialOf(v, key.Seq, a)
@@ -80,6 +82,11 @@ func listOpenAnswers(v *entity.View, _ *pb.OpenAnswersRequest) (*pb.OpenAnswersR
 	return resp, nil
 }
 
+// isHidden reports whether a thread hides a stream's writer from the caller.
+func isHidden(v entity.Viewer, id uint64) bool {
+	return conversation.IsThread(v) && !v.ReadScope(v.Caller()).Allows(id)
+}
+
 // partialOf returns the text so far of the current attempt.
 func partialOf(v entity.Viewer, id uint64, a *pb.OpenAnswer) entity.PartialText {
 	partial := entity.PartialTextOf(v, id)
@@ -95,12 +102,12 @@ func readable(v *entity.View, seq uint64) (*pb.OpenAnswer, error) {
 		return nil, err
 	}
 	if a, ok := openAnswers.Get(v, pb.OpenAnswerKey{Seq: seq}); ok {
-		_, err := conversation.RequireChatMember(v)
-		if err == nil && (!conversation.IsThread(v) || v.ReadScope(v.Caller()).Allows(seq)) {
+		if _, err := conversation.RequireChatMember(v); err == nil && !isHidden(v, seq) {
 			return a, nil
 		}
 	}
-	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil {
+	// The content is absent if the message was edited after the caller left.
+	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil || message.Content == nil {
 		return nil, errAnswerNotFound.With(seq)
 	}
 	return nil, nil
@@ -159,7 +166,7 @@ func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, err
 	}
 	a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
 	switch {
-	case !ok:
+	case !ok, isHidden(tx, req.Question):
 	case !mayStop(tx, me, a):
 		return nil, errCannotStopAnswer
 	case a.Writer == byKey:
@@ -191,7 +198,21 @@ func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledR
 	default:
 		checkStream(tx, req.Question)
 	}
+	if a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question}); ok {
+		repeatText(tx, req.Question, partialOf(tx, req.Question, a))
+	}
 	return &pb.RetryStalledResponse{}, nil
+}
+
+// repeatText signals the whole text to no client, for the nodes that have missed a chunk.
+func repeatText(tx *entity.Tx, id uint64, partial entity.PartialText) {
+	if partial.Text == "" {
+		return
+	}
+	tx.SignalAnonymous(nil, &pb.AnswerChunk{Question: id, Attempt: partial.Attempt, Text: partial.Text, Entities: partial.Entities})
+	if conversation.IsThread(tx) {
+		tx.SignalSubscribers(&pb.AnswerChunk{Question: id, Attempt: partial.Attempt, Offset: partial.Length})
+	}
 }
 
 func scheduleCheck(tx *entity.Tx, id uint64, after time.Duration) {
@@ -217,7 +238,7 @@ func supportsStreams(v entity.Viewer) bool {
 // signalText appends more to the partial text, and sends it to the readers. It sends one chunk even if more is empty.
 //
 // A thread has no audience, and its subscribers may have lost access. They therefore get only the new length, and
-// fetch the text with a query that checks their access.
+// fetch the text with a query that checks their access. That happens once per threadSignalInterval.
 func signalText(tx *entity.Tx, id uint64, partial entity.PartialText, more string, entities []*pb.TextEntity) {
 	offset := partial.Length
 	for first := true; first || more != ""; first = false {
@@ -229,7 +250,7 @@ func signalText(tx *entity.Tx, id uint64, partial entity.PartialText, more strin
 		}
 		tx.Signal(chunk)
 	}
-	if conversation.IsThread(tx) {
+	if conversation.IsThread(tx) && !tx.Now().Truncate(threadSignalInterval).Equal(time.UnixMilli(partial.At).Truncate(threadSignalInterval)) {
 		tx.SignalSubscribers(&pb.AnswerChunk{Question: id, Attempt: partial.Attempt, Offset: offset})
 	}
 }

@@ -56,9 +56,7 @@ func dependencies(r *pb.AnswerReceipt) []*pb.QuotedAuthor {
 // settings treat the asker. It also removes the arguments of tool calls, which can repeat any source.
 func depersonalize(r *pb.AnswerReceipt) {
 	r.LeftOut = 0
-	for _, call := range r.ToolCalls {
-		call.Arguments = ""
-	}
+	clearArguments(r)
 	r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_IS_MINOR })
 }
 

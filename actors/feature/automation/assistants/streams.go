@@ -145,8 +145,12 @@ func replaceText(tx *entity.Tx, id uint64, next *pb.Text) error {
 	partial := entity.PartialTextOf(tx, id)
 	more, continues := strings.CutPrefix(next.GetText(), partial.Text)
 	isReformatted := more == "" && !slices.EqualFunc(next.GetEntities(), partial.Entities, func(a, b *pb.TextEntity) bool { return proto.Equal(a, b) })
-	if !continues || isReformatted || partial.Attempt == 0 {
-		partial = entity.PartialText{Attempt: partial.Attempt + 1}
+	switch {
+	case partial.Attempt == 0: // After a restart, readers must see a higher attempt than any before.
+		a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: id})
+		partial.Attempt = 1 + uint32(min(since(tx, a.AskedAt), maxAnswerTime).Milliseconds())
+	case !continues || isReformatted:
+		partial = entity.PartialText{Attempt: partial.Attempt + 1, At: partial.At}
 		more = next.GetText()
 	}
 	signalText(tx, id, partial, more, next.GetEntities())

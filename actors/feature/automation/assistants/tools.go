@@ -112,6 +112,12 @@ func settleCalls(r *pb.AnswerReceipt) (changed bool) {
 	return changed
 }
 
+func clearArguments(r *pb.AnswerReceipt) {
+	for _, call := range r.ToolCalls {
+		call.Arguments = ""
+	}
+}
+
 // toolCallsFor returns the calls of an open answer as the member me may see them.
 func toolCallsFor(v entity.Viewer, question uint64, me *pb.Member) []*pb.ToolCall {
 	r := receipts.Edit(v, pb.AnswerReceiptKey{Seq: question})

@@ -292,7 +292,7 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 // conversation that could abort them.
 func isQuestionOpen(v *entity.View, req *pb.IsQuestionOpenRequest) (*pb.IsQuestionOpenResponse, error) {
 	q, ok := openQuestions.Get(v, pb.OpenQuestionKey{Number: req.Use})
-	return &pb.IsQuestionOpenResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
+	return &pb.IsQuestionOpenResponse{Yes: ok && !q.Withdrawn && user.Consented(v, askPurpose) && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
 }
 
 func listUsage(v *entity.View, req *pb.ListUsageRequest) (*pb.ListUsageResponse, error) {
