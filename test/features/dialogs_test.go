@@ -143,3 +143,27 @@ func TestDialogs_DraftHasMessageSizeLimit(t *testing.T) {
 		t.Error("a draft of 60 KiB was stored, want a refusal")
 	}
 }
+
+func TestDialogs_LastSkipsRevokedMessages(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t)
+	wantLast := func(want uint64) {
+		t.Helper()
+		list := p.run("bob", "Dialogs.List", "limit: 1").(*pb.ListDialogsResponse)
+		if got := list.Dialogs[0].State.Last.GetSeq(); got != want {
+			t.Errorf("the last message is %d, want %d", got, want)
+		}
+	}
+	only := p.say("ann", p.group, "revoked")
+	p.revoke(p.group, only)
+	wantLast(only)
+
+	kept := p.say("ann", p.group, "kept")
+	for range 99 {
+		p.revoke(p.group, p.say("ann", p.group, "revoked"))
+	}
+	wantLast(kept)
+	beyondScan := p.say("ann", p.group, "revoked")
+	p.revoke(p.group, beyondScan)
+	wantLast(beyondScan)
+}

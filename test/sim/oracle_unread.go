@@ -141,17 +141,22 @@ func (t *conversationModel) allExpired(user string, after, through uint64) bool 
 	return true
 }
 
-// newest returns the last message that a user may read, or 0 if there is none.
-func (t *conversationModel) newest(user string) (last uint64) {
+// newest returns the last message that a user may read, or 0 if there is none. It is a revoked one only if all are.
+func (t *conversationModel) newest(user string) uint64 {
 	if t.hasPosts() && !t.isMember(user) {
 		return 0 // A former follower must fetch each post like any non-member.
 	}
+	var last, lastRevoked uint64
 	for seq, s := range t.messages {
-		if t.mayRead(user, seq) && !t.needsStub(seq) && !s.content.GetCustom().GetQuiet() {
+		switch {
+		case !t.mayRead(user, seq) || t.needsStub(seq) || s.content.GetCustom().GetQuiet():
+		case s.content == nil:
+			lastRevoked = max(lastRevoked, seq)
+		default:
 			last = max(last, seq)
 		}
 	}
-	return last
+	return cmp.Or(last, lastRevoked)
 }
 
 // checkDialogState validates a dialog state that was returned to a user. It returns a failure message or

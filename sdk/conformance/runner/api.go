@@ -124,7 +124,7 @@ func (s *server) chats(ctx context.Context, user string) (chats []chat, unread i
 		}
 		unread += page.Totals.Unread
 		for _, d := range page.Dialogs {
-			chats = append(chats, chat{d.ID, d.Info.Name, d.State.Unread, d.State.Last.Body.Content.Text.Text, d.State.Last.Body.Revoked})
+			chats = append(chats, chat{d.ID, d.Info.Name, d.State.Unread, d.State.Last.Body.Content.Text.Text})
 		}
 		cursor = page.Cursor
 		if cursor == "" {

@@ -34,8 +34,6 @@ type chat struct {
 	Title    string `json:"title"`
 	Unread   int    `json:"unread"`
 	LastText string `json:"last_text"`
-
-	lastRevoked bool // set only in the server's list
 }
 
 type timeline struct {
@@ -157,16 +155,6 @@ func (d *device) compareChats(ctx context.Context, s state) error {
 			return mismatch{"chats", s.Chats, object{"includes": want}}
 		}
 		want.Title = cmp.Or(want.Title, s.Chats[i].Title)
-		if want.lastRevoked && s.Chats[i].LastText != "" { // An SDK can show the latest message that is not deleted.
-			rest, err := d.server.history(ctx, d.user, want.ID, 1)
-			if err != nil {
-				return err
-			}
-			if len(rest) > 0 {
-				want.LastText = rest[len(rest)-1].Text
-			}
-		}
-		want.lastRevoked = false
 		if s.Chats[i] != want {
 			return mismatch{"chat", s.Chats[i], want}
 		}

@@ -44,7 +44,7 @@ scenarios:
       - expect: {messages: [first, third], chats: [{last_text: third}]}
       - expect_server: {method: Messages.History, request: {conversation_id: $chat}, want: {events: {includes: {body: {revoked: true}}}}}
       - server: {method: Messages.Revoke, request: {conversation_id: $chat, seq: $three.seq}}
-      - expect: {messages: [first]}
+      - expect: {messages: [first], chats: [{last_text: first}]}
       - synced
 
   - name: changes-while-away

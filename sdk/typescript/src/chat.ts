@@ -3,7 +3,6 @@ import { compareDialogs, folderOf, isMuted, type Dialog } from './dialog.ts';
 import { messagesOf, type Message as MessageEvent } from './log.ts';
 import { fromEvent, type Message } from './message.ts';
 import type { SentMessages } from './outbox.ts';
-import { loadLatest } from './paging.ts';
 import type { ContactName, DialogItem, PersonItem } from './types.ts';
 
 /** Chat is an entry of the chat list. */
@@ -74,23 +73,12 @@ export function listChats(core: Core, { ids }: SentMessages): Chat[] {
     });
 }
 
-/** The dialogs whose history has been requested. Any change replaces a dialog, and so allows another request. */
-const requested = new WeakSet<Dialog>();
-
-/** lastMessageOf skips deleted messages. If the cache has no earlier one, it fetches the latest page of history. */
-function lastMessageOf(core: Core, dialog: Dialog): MessageEvent | undefined {
+/** lastMessageOf skips a deleted message. The cache provides the one before it, until the next sync does. */
+function lastMessageOf({ store }: Core, dialog: Dialog): MessageEvent | undefined {
   const last = dialog.state?.last;
   if (last?.type !== 'MessageSent') return;
   if (!last.body.revoked) return last;
-  const id = dialog.conversation_id!;
-  const log = core.store.log(id);
-  const previous = messagesOf(log.value).findLast((message) => !message.body.revoked);
-  if (!previous && log.value.before && core.connection.connected.value && !requested.has(dialog)) {
-    requested.add(dialog);
-    const load = () => loadLatest(core, id).catch(() => requested.delete(dialog));
-    queueMicrotask(() => core.throttle.throttled(load, log)); // A computed signal must not change others.
-  }
-  return previous;
+  return messagesOf(store.log(dialog.conversation_id!).value).findLast((message) => !message.body.revoked);
 }
 
 /** countUnread returns the number for an app's badge. */

@@ -97,7 +97,7 @@ test("a chat's app data and the unread totals follow a change of its type", asyn
   await kith.close();
 });
 
-test('the list skips a deleted last message, and fetches history only once if it has no other', async () => {
+test('the list skips a deleted last message, without fetching history', async () => {
   const { kith, timeline, push, reply, sent } = await open();
   timeline.close();
   let text: string | undefined;
@@ -105,11 +105,11 @@ test('the list skips a deleted last message, and fetches history only once if it
   await push(message(6, 'second'));
   await push({ type: 'MessageRevoked', seq: 7, body: { seq: 6 } });
   expect(text).toBe('first');
-  expect(sent()).not.toContain('Messages.History');
   await push({ type: 'MessageRevoked', seq: 8, body: { seq: 5 } });
   expect(text).toBeUndefined();
-  const events = [5, 6].map((seq) => ({ ...message(seq, ''), body: { revoked: true } }));
-  await reply('Messages.History', { events, more_before: true });
+  const dialog = { conversation_id: 1, info: { type: 'GROUP' }, state: { head: 8, last: message(4, 'older') } };
+  await reply('Dialogs.Sync', { token: '8', epoch: 'first', dialogs: [{ dialog, through: 8 }] });
+  expect(text).toBe('older');
   expect(sent()).not.toContain('Messages.History');
   await kith.close();
 });

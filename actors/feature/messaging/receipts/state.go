@@ -2,6 +2,7 @@ package receipts
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"kith.example/actors/conversation"
@@ -32,9 +33,6 @@ func isDeleted(v *entity.View, m *pb.Member) bool {
 	return m.Role == pb.Role_ROLE_UNSPECIFIED || m.HiddenOrdinal == v.Head().Ordinal // Newer messages may have expired.
 }
 
-// Whether lastMessage considers an app's quiet commands.
-const withCommands, withoutCommands = true, false
-
 // lastAt returns the time of the last message that m may read, or 0. Restricted posts count only for their
 // author, because checking their audience would require querying other entities.
 func lastAt(v *entity.View, m *pb.Member) int64 {
@@ -60,7 +58,7 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 			return v.EventTime(message).UnixMilli()
 		}
 	}
-	if message := lastMessage(v, scope, withCommands); message != nil {
+	if message := lastMessage(v, scope); message != nil {
 		return v.EventTime(message).UnixMilli()
 	}
 	return 0
@@ -96,7 +94,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	}
 	now := &pb.DialogState{Head: lastOf(v, m), Deleted: isDeleted(v, m)}
 	if !conversation.HasPerReaderVisibility(v) {
-		if last := lastMessage(v, conversation.DeliveredScope(v, m), withoutCommands); last != nil {
+		if last := previewMessage(v, conversation.DeliveredScope(v, m)); last != nil {
 			now.Last = last.Wire()
 		}
 	}
@@ -161,28 +159,50 @@ func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 	}
 }
 
-// lastTries limits how many messages lastMessage reads to find a visible one.
+// lastTries limits how many messages latestMessages reads.
 const lastTries = 100
 
-func isCommand(e *entity.Event) bool {
-	sent, _ := e.Body.(*pb.MessageSent)
-	return sent.GetContent().GetCustom().GetQuiet()
-}
-
-// lastMessage returns the last message that a reader may see, or nil. It skips an app's commands.
-func lastMessage(v *entity.View, scope entity.ReadScope, commands bool) (last *entity.Event) {
-	tries := lastTries
-	for _, in := range slices.Backward(scope.Intervals) {
-		v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {
-			tries--
-			if e.Seq >= in.From && (commands || !isCommand(e)) {
-				last = v.Visible(e, scope)
-			}
-			return last == nil && tries > 0 && e.Seq > in.From
-		})
-		if last != nil || tries <= 0 {
-			return last
+// lastMessage returns the last message that a reader may see, or nil.
+func lastMessage(v *entity.View, scope entity.ReadScope) *entity.Event {
+	for e := range latestMessages(v, scope) {
+		if visible := v.Visible(e, scope); visible != nil {
+			return visible
 		}
 	}
 	return nil
+}
+
+// previewMessage is like lastMessage, but skips an app's commands and revoked messages. If it finds only revoked ones, it
+// returns the last of them, so that the chat does not look new.
+func previewMessage(v *entity.View, scope entity.ReadScope) (revoked *entity.Event) {
+	for e := range latestMessages(v, scope) {
+		switch sent, _ := e.Body.(*pb.MessageSent); {
+		case sent.GetContent().GetCustom().GetQuiet():
+		case !sent.GetRevoked():
+			if visible := v.Visible(e, scope); visible != nil {
+				return visible
+			}
+		case revoked == nil:
+			revoked = v.Visible(e, scope)
+		}
+	}
+	return revoked
+}
+
+// latestMessages yields the messages in a scope's intervals, newest first.
+func latestMessages(v *entity.View, scope entity.ReadScope) iter.Seq[*entity.Event] {
+	return func(yield func(*entity.Event) bool) {
+		tries := lastTries
+		more := true
+		for _, in := range slices.Backward(scope.Intervals) {
+			v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {
+				tries--
+				more = (e.Seq < in.From || yield(e)) && tries > 0
+				return more && e.Seq > in.From
+			})
+			if !more {
+				return
+			}
+		}
+	}
 }

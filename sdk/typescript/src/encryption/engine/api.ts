@@ -32,7 +32,7 @@ export interface ChatState {
   block?: SendBlock;
   /** The timer of a secret chat in seconds, or 0 if it is off. */
   timer?: number;
-  /** The latest message that is not an edit or a reaction. */
+  /** The latest message that is not an edit or a reaction. It is a deleted one only if all are. */
   last?: Event;
   /** A secret chat's entry in the chat list. */
   dialog?: DialogItem;

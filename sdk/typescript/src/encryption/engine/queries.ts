@@ -90,7 +90,8 @@ export async function evidence(ctx: Context, chat: Chat, seq: number): Promise<E
 /** chatState returns undefined for a secret chat that the user must not see. */
 export async function chatState(ctx: Context, chat: Chat): Promise<ChatState | undefined> {
   if (chat.secret?.removed || (chat.secret?.state === 'accepting' && !chat.secret.revealed)) return undefined;
-  const [last] = await toEvents(ctx, chat, await take(ctx, chat, { reverse: true }, 1));
+  const kept = await take(ctx, chat, { reverse: true }, 1, (row) => !row.revoked);
+  const [last] = await toEvents(ctx, chat, kept.length ? kept : await take(ctx, chat, { reverse: true }, 1));
   const { id, peer, users: members, newMembers, notices, draft } = chat;
   const state = { id, peer, members, newMembers, notices, block: ctx.blockOf(chat), draft, last };
   if (isSecretChat(chat)) return { ...state, timer: chat.secret.timer, dialog: await dialogOf(ctx, chat) };
