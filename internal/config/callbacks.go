@@ -18,7 +18,10 @@ const callbacksProcessor = "callbacks"
 func (t *Tenant) ApplyChecks() {
 	checked, required := t.Webhook.Checks()
 	for _, c := range t.Callbacks {
-		checked = checked || c.Kind == outbound.PreSend
+		if c.Kind == outbound.PreSend {
+			checked = true
+			required = required || c.Required()
+		}
 	}
 	conversation.CheckEnabled.Set(&t.Policy, checked)
 	webhooks.CheckRequired.Set(&t.Policy, required)

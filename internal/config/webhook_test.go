@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"kith.example/actors/feature/platform/webhooks"
 	"kith.example/internal/outbound"
 )
 
@@ -70,5 +71,15 @@ func TestWebhook_InvalidValueIsRejectedWithoutEcho(t *testing.T) {
 	}
 	if _, err := loadText(t, webhookFile, "tenants.acme.policy.checked=true"); err == nil || !strings.Contains(err.Error(), "is not a setting") {
 		t.Errorf("policy.checked: error = %v, want that it is not a setting", err)
+	}
+}
+
+func TestCallbacks_RefusingOneRequiresTheCheck(t *testing.T) {
+	for onFailure, want := range map[string]bool{"accept": false, "refuse": true} {
+		tenant := Tenant{Callbacks: map[string]outbound.Callback{"1": {Kind: outbound.PreSend, OnFailure: onFailure}}}
+		tenant.ApplyChecks()
+		if got := webhooks.CheckRequired.Of(&tenant.Policy); got != want {
+			t.Errorf("with on_failure = %q, the check is required = %t, want %t", onFailure, got, want)
+		}
 	}
 }

@@ -283,7 +283,7 @@ test('a backend signs tokens, manages a group with a key, and fetches a file as 
   ); // Without a user, a server key can download only reported files.
 });
 
-test("the backend guide's handler masks a phone number", async (reader) => {
+test("the backend guide's handler masks an email address", async (reader) => {
   const receiver = await reader.link();
   reader.env.WEBHOOK_SECRET = `whsec_${randomBytes(32).toString('base64')}`;
   const webhook = `[tenants.acme.webhook]
@@ -301,8 +301,8 @@ test("the backend guide's handler masks a phone number", async (reader) => {
   );
   receiver.to = await reader.starts('node main.mjs', /port (\d+)\n/);
   const ann = caller(await sign('ann'));
-  const { conversation_id } = await ann('Groups.Create', { request_id: '1', name: 'Call +44 7700 900123' });
-  assert.equal((await ann('Groups.Get', { conversation_id })).name, 'Call [hidden]');
+  const { conversation_id } = await ann('Groups.Create', { request_id: '1', name: 'Write to ann@example.org' });
+  assert.equal((await ann('Groups.Get', { conversation_id })).name, 'Write to [hidden]');
 });
 
 /**

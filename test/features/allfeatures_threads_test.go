@@ -18,7 +18,7 @@ var threadExceptions = []sim.ThreadException{{
 	Why: "A thread ends when its root expires.",
 }, {
 	Methods: "advance Webhooks.ShowUnread", Differences: "omits:MessagesUnread hides",
-	Why: "The unread webhook follows a chat's unread count, which excludes replies.",
+	Why: "In a thread, the unread webhook reports only followers, and omits the last reply.",
 }, {
 	Methods: "Dialogs.List Dialogs.Sync Catchup.*", Differences: "hides",
 	Why: "A reply is not the chat's last message, and does not count toward its unread messages.",

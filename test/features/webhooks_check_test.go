@@ -182,3 +182,34 @@ func TestWebhooks_RestoreRepeatsTheRewrite(t *testing.T) {
 		t.Errorf("a restore would repeat %v (%v), want the rewritten request", out.Revocations, err)
 	}
 }
+
+func TestWebhooks_CommandThatChangesNothingIsNotChecked(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t, "checked", true)
+	id := p.book(booking("booking:1", "", "", "ann"))
+	p.SetExternalReply("Webhooks.Check", &pb.CheckMessageResponse{Busy: true})
+	if again := p.book(booking("booking:1", "", "", "ann")); again != id {
+		t.Errorf("the second call returns %d, want %d", again, id)
+	}
+	if _, err := p.Try(backend, "Groups.Create", booking("booking:2", "", "", "ann")); err == nil {
+		t.Error("a new group was not checked")
+	}
+}
+
+// Callbacks do not see a scheduled message again when it is due.
+func TestWebhooks_CallbacksSeeUploadNameOfScheduledFile(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t, "checked", true)
+	ref := p.run("ann", "Files.Begin", `request_id: "f" bytes: 9 name: "900123.txt"`).(*pb.BeginFileResponse).Ref
+	facts := &pb.FileMetadata{Kind: pb.FileMetadata_DOCUMENT, Mime: "text/plain", Bytes: 9}
+	p.CallInternal(caller(1, "ann"), "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Metadata: facts})
+	p.SetExternalHandler("Webhooks.Check", func(req proto.Message) proto.Message {
+		check := req.(*pb.CheckMessageRequest)
+		return &pb.CheckMessageResponse{Refused: check.Callback != nil && check.Content.GetFile().GetName() == "900123.txt"}
+	})
+	_, err := p.try(caller(1, "ann"), "Timers.Schedule", "conversation_id: %d at: %d content {file {media {ref: %q}}}",
+		p.group, p.Now().Add(time.Minute).UnixMilli(), ref)
+	if err == nil || err.Reason != "message_rejected" {
+		t.Errorf("Schedule = %v, want message_rejected", err)
+	}
+}

@@ -153,3 +153,44 @@ func TestWebhooks_UnreadSkipsLargeGroups(t *testing.T) {
 	u.say("ann", u.group, "hi")
 	u.wantAfter(unreadDelay, "in a large group")
 }
+
+func TestWebhooks_UnreadReachesThreadFollowers(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(u *digestFixture, root uint64){
+		"read": func(u *digestFixture, root uint64) {
+			u.run("bob", "Threads.MarkRead", "conversation_id: %d seq: %d through: 100", u.group, root)
+		},
+		"mute thread": func(u *digestFixture, root uint64) {
+			u.run("bob", "Threads.SetFollowing", "conversation_id: %d seq: %d following: MUTED", u.group, root)
+		},
+		"mute chat": func(u *digestFixture, _ uint64) {
+			u.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", u.group, 1<<50)
+		},
+		"block": func(u *digestFixture, _ uint64) { u.run("bob", "Privacy.Block", `user_id: "cat"`) },
+		"leave": func(u *digestFixture, _ uint64) { u.run("bob", "Groups.Leave", "conversation_id: %d", u.group) },
+		"erase": func(u *digestFixture, _ uint64) { u.DeleteAccount(caller(1, "bob")) },
+		"":      func(*digestFixture, uint64) {},
+	} {
+		for _, wait := range []time.Duration{0, unreadDelay} { // The change precedes the timer, or only the delivery.
+			u := newDigestFixture(t)
+			u.joinAs("eve", u.group) // She does not follow the thread.
+			root := u.say("ann", u.group, "root")
+			for _, who := range []string{"bob", "cat", "eve"} {
+				u.read(who, u.group, root)
+			}
+			thread := u.run("cat", "Threads.Open", "conversation_id: %d seq: %d", u.group, root).(*pb.GetThreadResponse).Thread.ThreadId
+			u.say("cat", thread, "@bob look")
+			u.Wait(wait)
+			change(u, root)
+			want := []string{"ann 1 "}
+			if name == "" {
+				want = append(want, "bob 1 ")
+			}
+			u.wantAfter(unreadDelay-wait, fmt.Sprint(name, " after ", wait), want...)
+			u.say("cat", thread, "anybody?")
+			if name != "read" {
+				u.wantAfter(unreadDelay, name+" in the same stretch")
+			}
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/cli"
 	"kith.example/internal/config"
 	"kith.example/internal/server/servertest"
@@ -25,7 +27,7 @@ type webhookEndpoint struct {
 	settings []string
 }
 
-func newWebhookEndpoint(t *testing.T) *webhookEndpoint {
+func newWebhookEndpoint(t testing.TB) *webhookEndpoint {
 	h := &webhookEndpoint{bodies: make(chan string, 10_000)}
 	up := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if h.down.Load() {
@@ -205,4 +207,56 @@ func TestWebhooks_CallbackOfConfiguredTenantNamesItsSection(t *testing.T) {
 	add := cli.CallbackAddCmd{Name: "demo", Kind: "pre", Endpoint: "https://acme.example/check"}
 	add.AdminFlags = s.adminFlags()
 	servertest.WantError(t, "kith tenant callback add", add.Execute(io.Discard), "[tenants.demo.callbacks.1]")
+}
+
+func TestWebhooks_ReplyInThreadNamesItsBooking(t *testing.T) {
+	t.Parallel()
+	h := newWebhookEndpoint(t)
+	s := startServer(t, t.TempDir(), append(h.settings, "tenants.demo.webhook.check=refuse")...)
+	s.OpenDirect(t)
+	app := bearer(s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"moderate"}}, ""))
+	const details = `"external_id":"booking:1","custom_type":"booking"`
+	var group struct {
+		ID json.Number `json:"conversation_id"`
+	}
+	created := s.Post(t, "Groups.Create", `{"name":"Lesson","user_ids":["ann","bob"],"details":{`+details+`}}`, app...)
+	must(t, json.Unmarshal([]byte(created.Text), &group))
+	root := s.SendText(t, "ann", group.ID, "root")
+	var opened struct {
+		Thread struct {
+			ID json.Number `json:"thread_id"`
+		}
+	}
+	s.MustCall(t, "bob", "Threads.Open", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, group.ID, root), &opened)
+	s.SendText(t, "bob", opened.Thread.ID, "in the thread")
+	for _, eventType := range []string{"message.check", "message.sent"} {
+		wantContains(t, eventType, h.await(t, "in the thread"), eventType,
+			fmt.Sprintf(`"in":{"type":"THREAD","parent_id":%s,"post":%d,%s}`, group.ID, root, details))
+	}
+}
+
+// BenchmarkSendWithWebhook measures a send over HTTP, one at a time. Its CPU time includes the local endpoint's.
+func BenchmarkSendWithWebhook(b *testing.B) {
+	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer endpoint.Close()
+	events := append(newWebhookEndpoint(b).settings[1:], "tenants.demo.webhook.url="+endpoint.URL)
+	for _, c := range []struct {
+		name     string
+		settings []string
+	}{{"none", nil}, {"events", events}, {"check", append(events[:len(events):len(events)], "tenants.demo.webhook.check=refuse")}} {
+		b.Run(c.name, func(b *testing.B) {
+			s := startServer(b, b.TempDir(), append(c.settings, "tenants.demo.profile=bench")...)
+			chat := s.OpenDirect(b)
+			token, err := s.Token("demo", "ann", "phone", time.Now())
+			must(b, err)
+			conn := s.benchConn(b)
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			began := serverCPUTime(b)
+			for i := 0; b.Loop(); i++ {
+				conn.send(token, "Messages.Send", fmt.Sprintf(`{"request_id":"%d","conversation_id":%s,"content":{"text":{"text":"hi"}}}`, i, chat)).read("seq")
+			}
+			b.ReportMetric(float64((serverCPUTime(b)-began).Microseconds())/float64(b.N), "cpu-us/send")
+		})
+	}
 }

@@ -16,9 +16,13 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
+	"kith.example/actors/invoke"
 	"kith.example/actors/limiter"
 	"kith.example/actors/pb"
+	"kith.example/actors/tenancy"
 	"kith.example/gateway/wire"
 	"kith.example/internal/legal/processors"
 )
@@ -34,6 +38,8 @@ const (
 	// A sender's checks run one at a time, so that one user cannot overload the endpoint. Queued checks
 	// wait up to checkQueueTimeout.
 	checkQueueTimeout = 500 * time.Millisecond
+	// parentTimeout limits the query of a thread's parent. It leaves the webhook its full time within preSendTimeout.
+	parentTimeout = time.Second
 	// preSendTimeout limits all requests of one check. It is shorter than the host's timeout for asks, so that
 	// on_failure decides what happens when a callback hangs.
 	preSendTimeout = 2800 * time.Millisecond
@@ -58,6 +64,11 @@ type senderChecks struct {
 // Answer asks a tenant's webhook and pre-send callbacks to accept, refuse or rewrite a text. It returns
 // immediately, and calls done when the check completes.
 func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
+	if w.hasNoChecker(q) {
+		q.Answer(&pb.CheckMessageResponse{}, nil)
+		go done() // The goroutine exits when done returns.
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	from := sender{q.To.Tenant, q.Caller.User}
@@ -101,6 +112,19 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	})
 }
 
+// hasNoChecker reports whether neither the webhook nor a callback would receive a check. It then needs no slot.
+func (w *Worker) hasNoChecker(q *entity.PendingAsk) bool {
+	req, ok := q.Req.(*pb.CheckMessageRequest)
+	tenant := w.config.Tenants.Get(q.To.Tenant)
+	return ok && tenant != nil && req.Callback == nil && !w.asksWebhook(tenant, req)
+}
+
+// asksWebhook reports whether the tenant's webhook receives a check.
+func (w *Worker) asksWebhook(t *tenancy.Tenant, req *pb.CheckMessageRequest) bool {
+	asked, _ := w.config.Webhook(t).Checks()
+	return asked && (req.Forwarded == nil || req.Texts != nil)
+}
+
 // checkWithAll asks the webhook, and then each pre-send callback. An error means that the webhook did not respond.
 func (w *Worker) checkWithAll(tq *tenantQueue, q *entity.PendingAsk, theirs *senderChecks) (resp *pb.CheckMessageResponse, err error) {
 	req, ok := q.Req.(*pb.CheckMessageRequest)
@@ -110,11 +134,14 @@ func (w *Worker) checkWithAll(tq *tenantQueue, q *entity.PendingAsk, theirs *sen
 	}
 	ctx, cancel := context.WithTimeout(w.group.GraceContext(), preSendTimeout)
 	defer cancel()
-	asked, required := w.config.Webhook(tenant).Checks()
-	if asked && (req.Forwarded == nil || req.Texts != nil) {
-		resp, err = w.checkInTurn(tq, q, theirs)
+	if w.asksWebhook(tenant, req) {
+		in, ok := w.withParentDetails(ctx, q.To.Tenant, req.Setting)
+		if !ok {
+			return &pb.CheckMessageResponse{Busy: true}, nil
+		}
+		resp, err = w.checkInTurn(tq, q, in, theirs)
 	}
-	if err != nil && required {
+	if _, required := w.config.Webhook(tenant).Checks(); err != nil && required {
 		return nil, err
 	}
 	resp = cmp.Or(resp, &pb.CheckMessageResponse{})
@@ -124,9 +151,34 @@ func (w *Worker) checkWithAll(tq *tenantQueue, q *entity.PendingAsk, theirs *sen
 	return w.askCallbacks(ctx, q.To.Tenant, req, resp.Texts), nil
 }
 
+// withParentDetails adds the external ID and custom type of a thread's parent to its setting. It returns false if the
+// parent does not answer, because the endpoint's rules may depend on them.
+func (w *Worker) withParentDetails(ctx context.Context, t entity.Tenant, in *pb.WebhookSetting) (_ *pb.WebhookSetting, ok bool) {
+	if in.GetType() != pb.Conversation_THREAD {
+		return in, true
+	}
+	w.mu.Lock()
+	node := w.node
+	w.mu.Unlock()
+	if node == nil {
+		return nil, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, parentTimeout)
+	defer cancel()
+	parent, err := invoke.Call[*pb.ShowWebhookResponse](ctx, node, w.config.Registry, entity.Caller{Tenant: t},
+		&pb.ShowWebhookRequest{ConversationId: in.ParentId})
+	if err != nil {
+		return nil, false
+	}
+	in = proto.CloneOf(in)
+	in.ExternalId = parent.Setting.GetExternalId()
+	in.CustomType = parent.Setting.GetCustomType()
+	return in, true
+}
+
 // checkInTurn runs a check after the sender's earlier checks finish. Server keys skip the queue, because
 // they belong to the endpoint's owner.
-func (w *Worker) checkInTurn(tq *tenantQueue, q *entity.PendingAsk, theirs *senderChecks) (*pb.CheckMessageResponse, error) {
+func (w *Worker) checkInTurn(tq *tenantQueue, q *entity.PendingAsk, in *pb.WebhookSetting, theirs *senderChecks) (*pb.CheckMessageResponse, error) {
 	if q.Caller.Key() == "" {
 		select {
 		case theirs.turn <- struct{}{}:
@@ -135,7 +187,7 @@ func (w *Worker) checkInTurn(tq *tenantQueue, q *entity.PendingAsk, theirs *send
 			return &pb.CheckMessageResponse{Busy: true}, nil
 		}
 	}
-	return w.check(tq, q)
+	return w.check(tq, q, in)
 }
 
 // failsAgain reports whether the circuit breaker should ignore a timeout or connection failure. That is
@@ -153,7 +205,7 @@ func (w *Worker) failsAgain(tq *tenantQueue, user string, how outcome) bool {
 }
 
 // check makes one attempt, or fails immediately if the circuit breaker is open.
-func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageResponse, error) {
+func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk, in *pb.WebhookSetting) (*pb.CheckMessageResponse, error) {
 	endpoint, err := w.availableEndpoint(tq, &tq.checks, entity.Ref{})
 	switch {
 	case err != nil:
@@ -163,7 +215,7 @@ func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageR
 	}
 	ctx, cancel := context.WithTimeout(w.group.GraceContext(), w.checkTimeout)
 	defer cancel()
-	resp, how, err := endpoint.check(ctx, q, w.now())
+	resp, how, err := endpoint.check(ctx, q, in, w.now())
 	if !w.failsAgain(tq, q.Caller.User, how) {
 		w.updateHealth(tq, &tq.checks, how, err)()
 	}
@@ -175,11 +227,11 @@ func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageR
 
 // check posts a pending message to the endpoint and returns its verdict. If an HTTP status rejects the
 // message, it also returns an error for the operator.
-func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
+func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, in *pb.WebhookSetting, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
 	req := q.Req.(*pb.CheckMessageRequest)
 	data := &pb.MessageCheckData{
 		Tenant: e.tenant, ConversationId: req.ConversationId, UserId: &q.Caller.User, Seq: req.Seq, Method: req.Method,
-		In: req.Setting, Content: req.Content, Texts: req.Texts, ServerKey: q.Caller.Key() != "",
+		In: in, Content: req.Content, Texts: req.Texts, ServerKey: q.Caller.Key() != "",
 	}
 	if err := processors.Checker.Admit(data); err != nil {
 		return nil, unreadable, err

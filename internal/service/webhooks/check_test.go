@@ -128,6 +128,18 @@ func TestCheck_SkippedWithoutWebhook(t *testing.T) {
 	}
 }
 
+func TestCheck_WithoutCheckerNeedsNoSlot(t *testing.T) {
+	t.Parallel()
+	fx := serving(t, nil)
+	for range maxChecks {
+		// The last calls exceed ann's share and fail.
+		_, _ = fx.checks.Take(limiter.PartyOf(entity.UserCaller(1, "ann", "")), 1)
+	}
+	if out := fx.checked("hello"); out.Err != nil || out.Reply.(*pb.CheckMessageResponse).Busy {
+		t.Errorf("the outcome is %v, %v, want the text to be accepted", out.Reply, out.Err)
+	}
+}
+
 func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
 	t.Parallel()
 	var code atomic.Int64

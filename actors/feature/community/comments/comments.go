@@ -66,6 +66,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(clearThread),
 	entity.Define("comments", conversation.ThreadCreator(createForImport)),
 	entity.Define("comments", conversation.ImportHook(onImported)),
+	entity.Define("thread followers", wantsNotices),
 }}
 
 var maxCommentUTF16 = policy.NewInt("max_comment_utf16", 1000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,

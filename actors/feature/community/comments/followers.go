@@ -86,11 +86,16 @@ func markNoticeSeen(tx *entity.Tx) {
 	tx.Tell(tx.Caller().Ref(), &pb.MarkActivitySeenRequest{ConversationId: info.ParentId, Seq: info.Post})
 }
 
-// resetNotice makes the next reply notify m, if m follows the thread and has not muted it.
+// wantsNotices reports whether m follows the thread and has not muted it.
+func wantsNotices(v entity.Viewer, m *pb.Member) bool {
+	follower, follows := followers.Get(v, pb.ThreadFollowerKey{Member: m.Number})
+	return follows && !follower.Muted
+}
+
+// resetNotice makes the next reply notify m, if m wants that.
 func resetNotice(tx *entity.Tx, m *pb.Member) {
-	follower, follows := followers.Get(tx, pb.ThreadFollowerKey{Member: m.Number})
 	key := pb.ThreadNoticeDueKey{Member: m.Number}
-	switch due := follows && !follower.Muted; {
+	switch due := wantsNotices(tx, m); {
 	case due == noticesDue.Has(tx, key):
 	case due:
 		noticesDue.Put(tx, key, &pb.ThreadNoticeDue{})

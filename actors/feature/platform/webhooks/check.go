@@ -18,7 +18,7 @@ import (
 // changes the request and runs the command again. Rewriting the command's rows instead would miss whatever its
 // hooks have derived from the text, such as mentions.
 
-// CheckRequired rejects messages and shared text when the tenant's webhook does not respond to their check.
+// CheckRequired rejects messages and shared text when their check gets no answer.
 var CheckRequired = policy.NewBool("check_required", false, policy.Setting[bool]{ServerSet: true,
 	About: "rejects a message if the webhook that checks it does not respond."})
 
@@ -42,6 +42,9 @@ func checkHookFor(m *entity.Method) (entity.CommandHook, error) {
 		if !conversation.CheckEnabled.Of(tx) || tx.IsRerun() {
 			return nil
 		}
+		if !tx.HasWrites() && len(tx.Emitted()) == 0 { // Nothing is published, so an outage must not fail the call.
+			return nil
+		}
 		// A tell's shared text was checked in the command that brought it to the server.
 		return checkCommand(tx, m.Name, req, shared && !tx.IsTell())
 	}, nil
@@ -54,6 +57,9 @@ func checkCommand(tx *entity.Tx, method string, req proto.Message, hasSharedText
 		return nil
 	}
 	req = proto.Clone(req)
+	if len(messages) == 0 {
+		addUploadName(tx, contentOf(req))
+	}
 	texts := textsOf(req, "", 0)
 	var replacements []*pb.CheckedText
 	for _, e := range messages {
@@ -81,6 +87,19 @@ func checkCommand(tx *entity.Tx, method string, req proto.Message, hasSharedText
 		tx.RerunWith(req, explainRewrite)
 	}
 	return err
+}
+
+// addUploadName gives a scheduled file without a name the name of the caller's upload, as the command has done. The
+// command has already asked for it.
+func addUploadName(tx *entity.Tx, c *pb.Content) {
+	file := c.GetFile()
+	if file == nil || file.Name != "" || tx.Caller().IsTenant() || !conversation.IsFile(file.Media.GetRef()) {
+		return
+	}
+	own := entity.AskOptional[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: []string{file.Media.Ref}})
+	for _, upload := range own.GetFiles() {
+		file.Name = conversation.SanitizeFileName(upload.Name)
+	}
 }
 
 // needsCheck reports whether e is a message that a user has written. Forwarded messages have their own check, and

@@ -1,6 +1,8 @@
 package webhooks
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -15,6 +17,8 @@ import (
 // message reads one row, and writes only if it sets the timer. A member's row is written once per event.
 //
 // The event is in the user's own log, because the conversation's log would reveal read positions and mutes.
+//
+// In a group's thread, the followers take the place of the members, and their settings for the group apply.
 
 var unreadDelay = policy.NewDuration("unread_webhook_delay", 0, policy.Setting[time.Duration]{Min: 0, Max: 7 * 24 * time.Hour,
 	Profiles: map[string]time.Duration{"embedded": 15 * time.Minute},
@@ -39,7 +43,7 @@ func isWatched(v entity.Viewer) bool {
 		return false
 	}
 	info := conversation.Of(v)
-	t := info.GetType()
+	t := cmp.Or(info.GetParentType(), info.GetType())
 	return !info.GetLarge() && (t == pb.Conversation_DIRECT || t == pb.Conversation_GROUP)
 }
 
@@ -63,15 +67,20 @@ func findUnread(tx *entity.Tx, req *pb.FindUnreadRequest) (*pb.FindUnreadRespons
 	}
 	var members []*pb.Member
 	var asks []*pb.UnreadFilterRequest
-	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: req.After}) {
-		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); !entity.IsAutomated(m.UserId) && hasUnreported(&tx.View, m) {
+	info := conversation.Of(tx)
+	chat := listedChat(tx.Self().ID, info.Type, info.ParentId)
+	for key, m := range candidatesAfter(tx, req.After) {
+		if isRecipient(tx, m) && hasUnreported(&tx.View, m) {
 			members = append(members, m)
-			asks = append(asks, &pb.UnreadFilterRequest{User: key.User, ConversationId: tx.Self().ID, Type: conversation.Of(tx).Type})
+			asks = append(asks, &pb.UnreadFilterRequest{User: key.User, ConversationId: chat, Type: info.Type})
 		}
 		if len(members) == unreadPage || tx.HalfSpent() {
 			tx.Continue(&pb.FindUnreadRequest{After: key.User})
 			break
 		}
+	}
+	if conversation.IsThread(tx) { // Each read scope needs one of these answers, so they share a round.
+		entity.Each(tx, members, func(m *pb.Member) *pb.PostAccessResponse { return conversation.ParentPostAccess(tx, m.UserId) })
 	}
 	for i, filter := range entity.AskAll[*pb.UnreadFilterResponse](tx, asks) {
 		switch {
@@ -82,6 +91,37 @@ func findUnread(tx *entity.Tx, req *pb.FindUnreadRequest) (*pb.FindUnreadRespons
 		}
 	}
 	return &pb.FindUnreadResponse{}, nil
+}
+
+// listedChat returns the entry of the chat list whose settings apply to a conversation.
+func listedChat(id uint64, t pb.Conversation_Type, parentID uint64) uint64 {
+	if t == pb.Conversation_THREAD {
+		return parentID
+	}
+	return id
+}
+
+// candidatesAfter yields a chat's current members, or a thread's participants, after the given user number.
+func candidatesAfter(tx *entity.Tx, after uint64) iter.Seq2[pb.MemberKey, *pb.Member] {
+	if conversation.IsThread(tx) {
+		return conversation.Members.ScanAfter(tx, nil, pb.MemberKey{User: after})
+	}
+	return func(yield func(pb.MemberKey, *pb.Member) bool) {
+		for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: after}) {
+			if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); !yield(pb.MemberKey(key), m) {
+				return
+			}
+		}
+	}
+}
+
+// isRecipient reports whether m is a person who is a member of the chat, or who is notified of the thread's replies.
+func isRecipient(v entity.Viewer, m *pb.Member) bool {
+	if conversation.IsThread(v) {
+		isNotified, ok := entity.Defined[func(entity.Viewer, *pb.Member) bool](v, "thread followers")
+		return ok && m != nil && isNotified(v, m)
+	}
+	return m.GetRole() != pb.Role_ROLE_UNSPECIFIED && !entity.IsAutomated(m.UserId)
 }
 
 // hasUnreported reports whether m has unread messages, and none of them has been reported.
@@ -144,29 +184,32 @@ func unreadRange(v *entity.View, m *pb.Member, blocked []uint64) (first, last *e
 }
 
 func unreadFilter(v *entity.View, req *pb.UnreadFilterRequest) (*pb.UnreadFilterResponse, error) {
-	return filterOf(v, req.ConversationId, req.Type), nil
+	if !isWanted(v, req.ConversationId, req.Type) {
+		return &pb.UnreadFilterResponse{}, nil
+	}
+	return &pb.UnreadFilterResponse{Wanted: true, Blocked: blockedUsers(v)}, nil
 }
 
-// filterOf applies the user's mutes, but not the other push settings, because the backend sends no push.
-func filterOf(v *entity.View, id uint64, chatType pb.Conversation_Type) *pb.UnreadFilterResponse {
-	dialog, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
-	if !ok || dialog.Left || dialog.Settings.GetHidden() || dialog.Settings.GetMutedUntil() > v.Now().UnixMilli() || mutesType(v, chatType) {
-		return &pb.UnreadFilterResponse{}
+// isWanted applies the user's mutes, but not the other push settings, because the backend sends no push.
+func isWanted(v *entity.View, chat uint64, t pb.Conversation_Type) bool {
+	dialog, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: chat})
+	if !ok || dialog.Left || dialog.Settings.GetHidden() || dialog.Settings.GetMutedUntil() > v.Now().UnixMilli() {
+		return false
 	}
-	resp := &pb.UnreadFilterResponse{Wanted: true}
-	for key := range user.Blocked.Scan(v, nil) {
-		resp.Blocked = append(resp.Blocked, key.User)
-	}
-	return resp
-}
-
-func mutesType(v *entity.View, chatType pb.Conversation_Type) bool {
 	settings, _ := user.PushSettings.Get(v)
-	return slices.Contains(settings.GetMutedTypes(), chatType)
+	return !slices.Contains(settings.GetMutedTypes(), t)
+}
+
+func blockedUsers(v *entity.View) (numbers []uint64) {
+	for key := range user.Blocked.Scan(v, nil) {
+		numbers = append(numbers, key.User)
+	}
+	return numbers
 }
 
 func reportUnread(tx *entity.Tx, req *pb.ReportUnreadRequest) (*pb.ReportUnreadResponse, error) {
-	if user.Dialogs.Has(tx, pb.DialogKey{Conversation: req.ConversationId}) {
+	thread := pb.DataLocationKey{Entity: pb.Entity{Tenant: uint32(tx.Self().Tenant), Kind: pb.Kind_CONVERSATION, Number: req.ConversationId}}
+	if user.Dialogs.Has(tx, pb.DialogKey{Conversation: req.ConversationId}) || user.DataLocations.Has(tx, thread) {
 		tx.EmitAnonymous(&pb.MessagesUnread{ConversationId: req.ConversationId})
 	}
 	return &pb.ReportUnreadResponse{}, nil
@@ -175,12 +218,8 @@ func reportUnread(tx *entity.Tx, req *pb.ReportUnreadRequest) (*pb.ReportUnreadR
 // withCurrentUnread returns the MessagesUnread event e for delivery, or no event if it no longer applies.
 func withCurrentUnread(v *entity.View, e *entity.Event, userID string) *pb.ShowWebhookResponse {
 	id := e.Body.(*pb.MessagesUnread).ConversationId
-	filter := filterOf(v, id, pb.Conversation_TYPE_UNSPECIFIED)
-	if !filter.Wanted {
-		return &pb.ShowWebhookResponse{}
-	}
-	now := entity.AskOptional[*pb.ShowUnreadResponse](v, &pb.ShowUnreadRequest{ConversationId: id, UserId: userID, Blocked: filter.Blocked})
-	if now.GetUnread() == nil || mutesType(v, now.Setting.GetType()) {
+	now := entity.AskOptional[*pb.ShowUnreadResponse](v, &pb.ShowUnreadRequest{ConversationId: id, UserId: userID, Blocked: blockedUsers(v)})
+	if now.GetUnread() == nil || !isWanted(v, listedChat(id, now.Setting.Type, now.Setting.ParentId), now.Setting.Type) {
 		return &pb.ShowWebhookResponse{}
 	}
 	current := &entity.Event{Ref: e.Ref, Seq: e.Seq, At: e.At, Type: e.Type, Body: now.Unread}
@@ -188,8 +227,8 @@ func withCurrentUnread(v *entity.View, e *entity.Event, userID string) *pb.ShowW
 }
 
 func showUnread(v *entity.View, req *pb.ShowUnreadRequest) (*pb.ShowUnreadResponse, error) {
-	m, isMember := conversation.Member(v, req.UserId)
-	if !isMember {
+	m, _ := conversation.Member(v, req.UserId)
+	if !isRecipient(v, m) {
 		return &pb.ShowUnreadResponse{}, nil
 	}
 	read := conversation.ReadPosition(v, m)
@@ -200,8 +239,9 @@ func showUnread(v *entity.View, req *pb.ShowUnreadRequest) (*pb.ShowUnreadRespon
 	}
 	body := &pb.MessagesUnread{ConversationId: v.Self().ID}
 	body.Unread, _ = conversation.Unread(v, m, read)
-	if !conversation.HasPendingRequest(v, m) && !conversation.Discreet(v, m) {
+	// A thread does not know whether its chat is discreet, so it omits the text, as its push notifications do.
+	if !conversation.IsThread(v) && !conversation.HasPendingRequest(v, m) && !conversation.Discreet(v, m) {
 		body.Last = v.Visible(last, v.ReadScope(v.Person(m.UserId))).Wire()
 	}
-	return &pb.ShowUnreadResponse{Unread: body, Setting: settingOf(v, 0)}, nil
+	return &pb.ShowUnreadResponse{Unread: body, Setting: deliveredSettingOf(v, 0)}, nil
 }

@@ -46,8 +46,11 @@ func optionsOf(event proto.Message) *pb.EventType {
 	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType)
 }
 
-// show returns a conversation event with the tenant's unrestricted read access.
+// show returns a conversation event with the tenant's unrestricted read access. For seq 0, it returns only the setting.
 func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, error) {
+	if req.Seq == 0 {
+		return &pb.ShowWebhookResponse{Setting: settingOf(v, 0)}, nil
+	}
 	event := v.Event(req.Seq)
 	post := req.Seq
 	if event == nil || conversation.IsThread(v) && event.Type.Name == "GroupDissolved" { // Deleting a post implies that its thread is deleted.
@@ -60,7 +63,7 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 	scope.Hidden = func(seq uint64) bool { return seq != req.Seq && seq != post && !quotable(v, seq) }
 	resp := logged(v, req.Seq, scope)
 	resp.HiddenFrom = conversation.ClosedAt(v, req.Seq, post)
-	resp.Setting = settingOf(v, post)
+	resp.Setting = deliveredSettingOf(v, post)
 	return resp, nil
 }
 
@@ -68,6 +71,18 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 // the reply's audience, which may be wider than the quoted message's.
 func quotable(v entity.Viewer, seq uint64) bool {
 	return !conversation.HasPosts(v) && !conversation.IsThread(v) && conversation.ClosedAt(v, seq) == nil
+}
+
+// deliveredSettingOf is like settingOf, but a thread also gets its parent's external ID and custom type. For a check,
+// internal/service/webhooks adds them, so that sending a reply takes no further round of asks.
+func deliveredSettingOf(v *entity.View, seq uint64) *pb.WebhookSetting {
+	s := settingOf(v, seq)
+	if s.Type == pb.Conversation_THREAD {
+		parent := entity.AskOptional[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.ParentId}).GetSetting()
+		s.ExternalId = parent.GetExternalId()
+		s.CustomType = parent.GetCustomType()
+	}
+	return s
 }
 
 // settingOf returns the conversation's type and parent, and the current readers of the message at seq.
