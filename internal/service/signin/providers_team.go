@@ -10,6 +10,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
 	"kith.example/internal/legal/processors"
@@ -213,13 +214,18 @@ func (rq *request) findByProviderEmail(in signInAttempt) (userID string, err err
 }
 
 // importName gives a profile without a name the one from a team's provider. said may be nil. If that fails, as it does
-// for a name that the server does not allow, the user enters a name themselves.
+// for a name that the server does not allow, the user or the backend sets one.
 func (rq *request) importName(userID string, said *pb.ProviderAssertion) {
 	if said.GetFirstName() == "" {
 		return
 	}
-	if at, err := rq.loadAccount(userID); err == nil && !at.HasName {
+	switch at, err := rq.loadAccount(userID); {
+	case err != nil || at.HasName:
+	case entity.UsersMay(rq.Policy, pb.Op_CHANGE_PROFILES):
 		req := &pb.ChangeProfileRequest{FirstName: &said.FirstName, LastName: &said.LastName}
 		_, _ = call[*pb.ChangeProfileResponse](rq, rq.as(userID), req) // The sign-in has succeeded either way.
+	default: // Only the tenant sets names, and the provider is the tenant's.
+		req := &pb.CreateUserRequest{UserId: userID, FirstName: &said.FirstName, LastName: &said.LastName}
+		_, _ = call[*pb.CreateUserResponse](rq, rq.as(""), req) // The sign-in has succeeded either way.
 	}
 }

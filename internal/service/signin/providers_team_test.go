@@ -326,6 +326,12 @@ func TestTeam_ImportsMissingName(t *testing.T) {
 	ann := wantName("ann", claimSet{"given_name": "Ann", "family_name": "Lee", "name": "Lee, Ann"}, "Ann|Lee")
 	ann.do(&pb.ChangeProfileRequest{FirstName: new("Annie")})
 	wantName("ann", claimSet{"given_name": "Ann"}, "Annie|Lee")
+
+	policy.KeyOf("users_change_profiles").Set(tm.tenant.Policy, false)
+	tm.server.SetPolicy(*tm.tenant.Policy)
+	wantName("cat", claimSet{"given_name": "Cat", "family_name": "Roy"}, "Cat|Roy")
+	wantName("dan", claimSet{"name": "Support ✅"}, "|")
+	wantName("ann", claimSet{"given_name": "Ann"}, "Annie|Lee")
 }
 
 func TestTeam_RolesFollowClaims(t *testing.T) {
