@@ -193,7 +193,7 @@ func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 		n.SubmitLocal(call, done)
 		return
 	}
-	if call.Since() > n.group.Load().machine.Membership.Load().Contract {
+	if awaitsUpgrade(call, n.group.Load().contract()) {
 		done(entity.Result{Err: transport.ErrClusterNotUpgraded.With(call.Method.Name)})
 		return
 	}
@@ -215,7 +215,7 @@ func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 		return
 	}
 	switch g := n.group.Load(); {
-	case call.Since() > g.machine.Membership.Load().Contract:
+	case awaitsUpgrade(call, g.contract()):
 		done(entity.Result{Err: transport.ErrClusterNotUpgraded.With(call.Method.Name)})
 	case g.isolated.Load() && n.Sharded(): // The node may have missed the caller's sign-out.
 		sets.FailUnreachable(call, done)

@@ -43,8 +43,16 @@ func TestClusterUpgrade_GatesSecondContract(t *testing.T) {
 	request := fmt.Sprintf(`{"conversation_id":%s}`, chat)
 	_, err := b.Call("ann", "Receipts.ReadThrough", request)
 	servertest.WantError(t, "a method of contract 2", err, "until all nodes of the cluster are upgraded")
-	app := bearer(a.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"moderate"}}, ""))
-	a.Post(t, "Groups.Create", `{"request_id":"1","name":"Lesson"}`, app...).Want(t, 404, "until all nodes of the cluster are upgraded")
+	app := bearer(a.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"moderate", "users", "system"}}, ""))
+	for method, request := range map[string]string{
+		"Groups.Create": `{"request_id":"1","name":"Lesson"}`,
+		"Groups.Change": fmt.Sprintf(`{"conversation_id":%s,"details":{"custom_type":"booking"}}`, chat),
+		"Users.Create":  `{"user_id":"mia","first_name":"Mia"}`,
+		"Messages.Send": fmt.Sprintf(`{"request_id":"2","conversation_id":%s,"content":{"text":{"text":"Paid"}},"push":{"title":"Shop"}}`, chat),
+	} {
+		a.Post(t, method, request, app...).Want(t, 404, "until all nodes of the cluster are upgraded")
+	}
+	a.Post(t, "Users.Create", `{"user_id":"mia"}`, app...).Want(t, 200, "created")
 	if epoch := b.syncAs(t, "ann", "").Epoch; epoch != "" {
 		t.Errorf("the epoch is %q, although the old node would reject it", epoch)
 	}
