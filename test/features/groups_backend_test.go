@@ -64,10 +64,24 @@ func TestGroups_ExternalIDIsFoundWithFullQuota(t *testing.T) {
 func TestGroups_TenantAddsMinorToGroupWithoutOwner(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.SignUp("tutor")
+	tutor := s.SignUp("tutor")
 	pupil := s.SignUp("pupil")
 	do[proto.Message](s, backend, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "pupil", BirthDate: s.Now().AddDate(-15, 0, 0).Format(time.DateOnly)})
 	s.book(booking("booking:1", "", "", "tutor", "pupil"))
+
+	// The shared group gives the tutor no other way to reach the pupil.
+	for _, other := range []uint64{s.book(booking("booking:2", "", "", "tutor")), s.CreateGroup(tutor)} {
+		do[proto.Message](s, tutor, "Groups.Invite", &pb.InviteRequest{ConversationId: other, UserIds: []string{"pupil"}})
+	}
+	if opened, refused := s.Try(tutor, "Directs.Open", &pb.OpenDirectRequest{UserId: "pupil"}); refused == nil {
+		s.Send(tutor, opened.(*pb.OpenDirectResponse).ConversationId, "hello")
+	}
+	if got := do[*pb.InvitationsResponse](s, pupil, "Groups.Invitations", &pb.InvitationsRequest{}).Invitations; len(got) > 0 {
+		t.Errorf("the pupil has the invitations %v, want none", got)
+	}
+	if requests := do[*pb.ListDialogsResponse](s, pupil, "Dialogs.List", &pb.ListDialogsRequest{Requests: true}); len(requests.Dialogs) > 0 {
+		t.Errorf("the pupil has the requests %v, want none", requests.Dialogs)
+	}
 	if got := len(s.dialogs(pupil)); got != 1 {
 		t.Errorf("the pupil has %d chats, want 1", got)
 	}
