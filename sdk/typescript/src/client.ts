@@ -350,7 +350,8 @@ export class KithClient {
    * caption, and needs a connection if the message is not cached.
    */
   async edit(chatId: number, seq: number, change: string | Content, fields?: { epoch?: string }): Promise<string> {
-    const content = typeof change === 'string' ? withText(await this.#contentOf(chatId, seq), change) : change;
+    const content =
+      typeof change === 'string' ? withText(await this.#contentOf(chatId, seq), { text: change }) : change;
     if (!content) throw new KithError('invalid', 'the message has no text or caption');
     return this.outbox.enqueue('Messages.Edit', { ...fields, conversation_id: chatId, seq, content });
   }

@@ -4,7 +4,7 @@ export type { Hooks } from './hooks.ts';
 export { memoryStorage, type Storage } from './storage.ts';
 export { isSameSession, parseToken, randomId, type Auth, type Session } from './token.ts';
 export type { Call, Method, Reply, Request } from './methods.ts';
-export { textOf } from './text.ts';
+export { textOf, withText } from './text.ts';
 export { displayName, unreadCountByType, type Chat } from './chat.ts';
 export { KithClient, type CallOptions, type HttpCallOptions, type Status } from './client.ts';
 export type { ClientOptions, Device, Plugin, PluginHandle, StartOptions } from './options.ts';

@@ -9,9 +9,9 @@ export function textOf(c: Content = {}): Text {
 }
 
 /** withText replaces the text or caption, and keeps any media. It returns undefined if the content can have neither. */
-export function withText(c: Content, text: string): Content | undefined {
-  if (c.text) return { ...c, text: { text } };
-  if (c.post) return { ...c, post: { ...c.post, text: { text } } };
+export function withText(c: Content, text: Text): Content | undefined {
+  if (c.text) return { ...c, text };
+  if (c.post) return { ...c, post: { ...c.post, text } };
   const type = (['image', 'video', 'album', 'file', 'voice'] as const).find((type) => c[type]);
-  return type && { ...c, [type]: { ...c[type], caption: text, caption_entities: undefined } };
+  return type && { ...c, [type]: { ...c[type], caption: text.text, caption_entities: text.entities } };
 }

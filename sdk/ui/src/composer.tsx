@@ -1,12 +1,13 @@
-import { textOf, type KithError, type Message } from '@kith/sdk';
+import { textOf, withText, type KithError, type Message } from '@kith/sdk';
 import type { Content, Media } from '@kith/sdk/types';
 import { useEffect, useMemo, useRef, useState } from 'react';
 import { Linking, Platform, StyleSheet, TextInput, View, type TextInputKeyPressEvent } from 'react-native';
 import { useSettings } from './context.js';
 import { IconButton, Label, Notice, sheetClosed, styles as common, touchSize } from './controls.js';
 import { useDraft } from './drafts.js';
-import { previewOf, useAuthorName } from './format.js';
-import { useMentions } from './mentions.js';
+import { previewOf, typeName, useAuthorName } from './format.js';
+import { mentionsOf, toRichText, type Mention } from './mention-ranges.js';
+import { useMentions, type FieldValue } from './mentions.js';
 import { PermissionDeniedError, type PickedFile, type Picker } from './platform.js';
 import { useMenu } from './use-menu.js';
 
@@ -38,7 +39,9 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
   const { theme, platform } = useSettings();
   const { client, strings, setMenu, sheet } = useMenu();
   const [draft, setDraft] = useDraft(chatId, initialText);
-  const [edit, setEdit] = useState<{ of: ComposerTarget; text: string }>();
+  const [draftMentions, setDraftMentions] = useState<readonly Mention[]>([]);
+  const [photo, setPhoto] = useState<PickedFile>();
+  const [edit, setEdit] = useState<{ of: ComposerTarget; value: FieldValue }>();
   const [error, setError] = useState<Error>();
   const [contentHeight, setContentHeight] = useState(0);
   const [hasFocus, setFocus] = useState(false);
@@ -47,9 +50,12 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
   const isEditing = target?.type === 'edit';
   // The server may be restored while the user types, and the target's seq may then belong to another message.
   const epoch = useMemo(() => (target && client.epoch) || undefined, [client, target]);
-  const text = isEditing ? (edit?.of === target ? edit.text : target.message.text) : draft;
-  const mentions = useMentions(chatId, draft, (next) => {
-    setDraft(next);
+  const value = currentValue();
+  const { text } = value;
+  const hasPhoto = photo !== undefined && !isEditing;
+  const canSend = hasPhoto || text.trim() !== '';
+  const mentions = useMentions(chatId, value, (next) => {
+    setValue(next);
     field.current?.focus();
   });
 
@@ -57,15 +63,25 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
     if (target) field.current?.focus();
   }, [target]);
 
+  function currentValue(): FieldValue {
+    if (!isEditing) return { text: draft, mentions: draftMentions };
+    if (edit?.of === target) return edit.value;
+    return { text: target.message.text, mentions: mentionsOf(textOf(target.message.content)) };
+  }
+
+  function setValue(next: FieldValue) {
+    if (isEditing) return setEdit({ of: target, value: next });
+    setDraft(next.text);
+    setDraftMentions(next.mentions);
+  }
+
   function change(next: string) {
-    if (isEditing) return setEdit({ of: target, text: next });
-    mentions.onChange(next);
-    setDraft(next);
-    if (next) client.sendTyping(chatId);
+    setValue(mentions.afterChange(next));
+    if (next && !isEditing) client.sendTyping(chatId);
   }
 
   async function send() {
-    if (!text.trim() || isSending.current) return;
+    if (!canSend || isSending.current) return;
     isSending.current = true;
     setError(undefined);
     try {
@@ -80,37 +96,46 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
 
   /** A rejected message is replaced. An unchanged text is not sent again, because an edit removes the formatting. */
   async function saveEdit({ id, seq, content }: Message) {
+    const edited = withText(content, toRichText(text, value.mentions))!;
     if (!seq) {
-      await client.send(chatId, text.trim());
+      await client.send(chatId, edited);
       await client.outbox.discard(id);
     } else if (text.trim() !== textOf(content).text) {
-      await client.edit(chatId, seq, text.trim(), { epoch });
+      await client.edit(chatId, seq, edited, { epoch });
     }
   }
 
-  /** If the outbox cannot store the message, its text returns to the field. */
+  /** If the outbox cannot store the message, its text, mentions and photo return to the composer. */
   async function sendDraft() {
-    const content = { text: mentions.toRichText() };
-    mentions.onChange('');
-    setDraft('');
+    const richText = toRichText(text, value.mentions);
+    const reply = target && { seq: target.message.seq };
+    setValue({ text: '', mentions: [] });
+    setPhoto(undefined);
     try {
-      await client.send(chatId, content, target && { reply: { seq: target.message.seq }, epoch });
+      if (photo) await sendFile(photo, (media) => withText(photoContent(media, photo), richText)!);
+      else await client.send(chatId, { text: richText }, reply && { reply, epoch });
     } catch (failure) {
-      setDraft(text);
+      setValue(value);
+      setPhoto(photo);
       throw failure;
     }
   }
 
+  function sendFile({ data, name, mime }: PickedFile, content?: (media: Media) => Content) {
+    const reply = target?.type === 'reply' ? { seq: target.message.seq } : undefined;
+    return client.sendFile(chatId, data, { name, mime: mime || undefined, content, reply });
+  }
+
+  /** A photo waits in the composer for its caption. Any other file is sent at once. */
   async function attach(pick: Picker, isPhoto: boolean) {
     setError(undefined);
     try {
       await sheetClosed();
       const file = await pick();
       if (!file) return;
-      const content = isPhoto ? (media: Media) => photoContent(media, file) : undefined;
-      const reply = target?.type === 'reply' ? { seq: target.message.seq } : undefined;
-      await client.sendFile(chatId, file.data, { name: file.name, mime: file.mime || undefined, content, reply });
-      if (reply) onClearTarget?.();
+      if (isPhoto) return setPhoto(file);
+      await sendFile(file);
+      if (target?.type === 'reply') onClearTarget?.();
     } catch (failure) {
       setError(failure as Error);
     }
@@ -131,13 +156,22 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
     void send();
   }
 
+  const fieldLabel = hasPhoto ? strings.caption : strings.message;
   const font = { color: theme.text, fontSize: theme.fontSize, fontFamily: theme.fontFamily };
   const webHeight = Platform.OS === 'web' && text !== '' && { height: contentHeight }; // A textarea does not grow.
   return (
     <View style={{ backgroundColor: theme.background }}>
       {error && <ErrorNotice error={error} onClose={() => setError(undefined)} />}
-      {!isEditing && mentions.suggestions}
+      {mentions.suggestions}
       {target && <TargetBar target={target} onCancel={() => onClearTarget?.()} />}
+      {hasPhoto && (
+        <Bar
+          title={typeName({ image: {} }, strings)}
+          detail={photo.name}
+          closeLabel={strings.removePhoto}
+          onClose={() => setPhoto(undefined)}
+        />
+      )}
       <View
         style={[styles.form, { backgroundColor: theme.surface, borderColor: hasFocus ? theme.accent : theme.border }]}
       >
@@ -152,8 +186,8 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
           ref={field}
           multiline
           {...(Platform.OS === 'web' && { rows: 1 })}
-          aria-label={strings.message}
-          placeholder={strings.message}
+          aria-label={fieldLabel}
+          placeholder={fieldLabel}
           placeholderTextColor={theme.secondaryText}
           value={text}
           onChangeText={change}
@@ -167,7 +201,7 @@ function Form({ chatId, initialText, target, onClearTarget }: ComposerProps) {
           primary
           icon={isEditing ? 'check' : 'send'}
           label={isEditing ? strings.save : strings.send}
-          disabled={!text.trim()}
+          disabled={!canSend}
           onPress={send}
         />
       </View>
@@ -188,19 +222,35 @@ function ErrorNotice({ error, onClose }: { error: Error; onClose(): void }) {
 }
 
 function TargetBar({ target: { type, message }, onCancel }: { target: ComposerTarget; onCancel(): void }) {
-  const { theme, strings } = useSettings();
+  const { strings } = useSettings();
   const author = useAuthorName(message);
+  const title = type === 'edit' ? strings.editing : strings.replyingTo(author);
+  return (
+    <Bar title={title} detail={previewOf(message.content, strings)} closeLabel={strings.cancel} onClose={onCancel} />
+  );
+}
+
+interface BarProps {
+  title: string;
+  detail: string;
+  closeLabel: string;
+  onClose(): void;
+}
+
+/** Bar shows what the text in the field belongs to. */
+function Bar({ title, detail, closeLabel, onClose }: BarProps) {
+  const { theme } = useSettings();
   return (
     <View style={[styles.target, { borderColor: theme.accent }]}>
       <View style={common.fill}>
         <Label small numberOfLines={1} color={theme.accentText} style={common.bold}>
-          {type === 'edit' ? strings.editing : strings.replyingTo(author)}
+          {title}
         </Label>
         <Label small numberOfLines={1}>
-          {previewOf(message.content, strings)}
+          {detail}
         </Label>
       </View>
-      <IconButton icon="close" label={strings.cancel} onPress={onCancel} />
+      <IconButton icon="close" label={closeLabel} onPress={onClose} />
     </View>
   );
 }

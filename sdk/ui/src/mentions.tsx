@@ -2,72 +2,58 @@
 
 import { displayName, type KithClient } from '@kith/sdk';
 import { useChat, useKith, useStatus, useUser } from '@kith/sdk/react';
-import type { Text as RichText, TextEntity } from '@kith/sdk/types';
-import { useEffect, useRef, useState, type ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { Pressable, ScrollView, StyleSheet } from 'react-native';
 import { UserAvatar } from './avatar.js';
 import { Label, touchSize } from './controls.js';
+import { applyEdit, findEdit, type Mention } from './mention-ranges.js';
 
 /** The search runs on the device, so it covers only this many members of a larger group. */
 const maxMembers = 200;
 
-/** A Mention is the range of a chosen name in the draft, including its “@”. */
-type Mention = Required<TextEntity>;
+/** A FieldValue is the text in the composer's field, and its mentions. */
+export interface FieldValue {
+  text: string;
+  mentions: readonly Mention[];
+}
 
 interface Mentions {
   /** The matching members, while the user types a name. */
   suggestions: ReactNode;
-  /** Call it with the field's next text. */
-  onChange(next: string): void;
-  /** Returns the trimmed draft with its mentions. */
-  toRichText(): RichText;
+  /** Returns the field's value after the user has changed its text. */
+  afterChange(next: string): FieldValue;
 }
 
-/** useMentions tracks the mentions in a draft. `onPick` receives the draft with the chosen name. */
-export function useMentions(chatId: number, draft: string, onPick: (next: string) => void): Mentions {
+/** useMentions tracks the mentions in a field. `onPick` receives its value with the chosen name. */
+export function useMentions(
+  chatId: number,
+  { text, mentions }: FieldValue,
+  onPick: (next: FieldValue) => void,
+): Mentions {
   const groupId = useKith().state.threads.rootOf(chatId)?.chat ?? chatId;
   const isGroup = useChat(groupId)?.dialog.info?.type === 'GROUP';
-  const mentions = useRef<Mention[]>([]);
   const [cursor, setCursor] = useState(0);
-  const query = isGroup ? /(?:^|\s)@([^\s@]*)$/.exec(draft.slice(0, cursor))?.[1] : undefined;
+  const query = isGroup ? /(?:^|\s)@([^\s@]*)$/.exec(text.slice(0, cursor))?.[1] : undefined;
 
-  /** replace records that the draft's range from `start` to `end` becomes `length` characters long. */
-  function replace(start: number, end: number, length: number): void {
-    mentions.current = mentions.current
-      .filter((mention) => mention.offset + mention.length <= start || mention.offset >= end)
-      .map((m) => (m.offset >= end ? { ...m, offset: m.offset + length - (end - start) } : m));
-    setCursor(start + length);
-  }
-
-  // Platforms report the selection before or after the text, so the edit is found by comparing the texts.
-  function onChange(next: string): void {
-    const shorter = Math.min(draft.length, next.length);
-    let start = 0;
-    while (start < shorter && draft[start] === next[start]) start++;
-    let suffix = 0;
-    while (start + suffix < shorter && draft.at(-1 - suffix) === next.at(-1 - suffix)) suffix++;
-    replace(start, draft.length - suffix, next.length - suffix - start);
+  function afterChange(next: string): FieldValue {
+    const edit = findEdit(text, next, mentions);
+    setCursor(edit.start + edit.length);
+    return { text: next, mentions: applyEdit(mentions, edit) };
   }
 
   function pick(userId: string, name: string): void {
     const offset = cursor - query!.length - 1;
     const label = `@${name}`;
-    replace(offset, cursor, label.length + 1);
-    mentions.current.push({ type: 'mention', offset, length: label.length, value: userId });
-    onPick(`${draft.slice(0, offset)}${label} ${draft.slice(cursor)}`);
-  }
-
-  function toRichText(): RichText {
-    const trimmed = draft.length - draft.trimStart().length;
-    const entities = mentions.current
-      .filter(({ offset }) => draft[offset] === '@')
-      .map((mention) => ({ ...mention, offset: mention.offset - trimmed }))
-      .sort((a, b) => a.offset - b.offset);
-    return { text: draft.trim(), ...(entities.length > 0 && { entities }) };
+    const others = applyEdit(mentions, { start: offset, end: cursor, length: label.length + 1 });
+    setCursor(offset + label.length + 1);
+    onPick({
+      text: `${text.slice(0, offset)}${label} ${text.slice(cursor)}`,
+      mentions: [...others, { type: 'mention', offset, length: label.length, value: userId }],
+    });
   }
 
   const suggestions = query !== undefined && <Suggestions groupId={groupId} query={query} onPick={pick} />;
-  return { suggestions, onChange, toRichText };
+  return { suggestions, afterChange };
 }
 
 interface SuggestionsProps {

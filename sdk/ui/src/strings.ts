@@ -84,6 +84,8 @@ export const defaultStrings = {
   replies: (count: number) => (count === 1 ? '1 reply' : `${count} replies`),
 
   message: 'Message',
+  caption: 'Add a caption',
+  removePhoto: 'Remove the photo',
   send: 'Send',
   save: 'Save',
   attach: 'Attach',

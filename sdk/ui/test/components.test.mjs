@@ -80,6 +80,10 @@ appTest('the app and the web client exchange text, photos, reactions and thread 
   await bob.writes('How is the water?');
   await app.chooses('Reply', 'How is the water?');
   await app.attaches('Choose a photo', await sampleImage('bay', 900, 600));
+  await app.page.getByRole('textbox', { name: 'Add a caption' }).fill('Calm');
+  await app.checkScreen('caption');
+  await app.presses('Send');
+  await bob.sees('Calm');
   await until(1, () => loadedImages(bob.log));
   const { events } = await ann.call('Messages.History', { conversation_id: group });
   assert.ok(events.find(({ body }) => body.content?.image).body.reply_to, 'the photo is a reply');
@@ -140,6 +144,7 @@ appTest("an app shows its backend's chats in its own way, with mentions and zoom
   await until({ text: '👋 Hi @Bob', entities }, async () => (await contents(bob, conversation_id)).at(-1).text);
 
   await app.attaches('Choose a photo', image);
+  await app.presses('Send');
   await app.page.getByRole('link', { name: 'Photo', exact: true }).locator('img').waitFor({ state: 'attached' });
   await app.page.getByRole('link', { name: 'Photo', exact: true }).click();
   const photo = app.page.getByRole('dialog').locator('img').first();
@@ -157,6 +162,47 @@ appTest("an app shows its backend's chats in its own way, with mentions and zoom
   await shows(-195, 780);
   await touch([50], [350]);
   await shows(0, 780); // The photo stops at its edge.
+});
+
+appTest('mentions survive the deletion of a neighbor, a failed send and an edit', async (fixture) => {
+  const [ann, bob, cat] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
+  const group = await fixture.group('Crew', ann, bob, cat);
+  const app = await AppUser.open(site.origin, ann);
+  const lastText = async () => (await contents(bob, group)).at(-1)?.text;
+  const mention = { type: 'mention', length: 4, value: cat.id };
+  await app.presses(/^Crew/);
+  await app.field.fill('@b');
+  await app.presses('Bob');
+  await app.field.fill('@Bob @c');
+  await app.presses('Cat');
+  await app.field.fill('@Cat ');
+
+  await app.page.evaluate(() => {
+    globalThis.client.send = () => {
+      delete globalThis.client.send;
+      return Promise.reject(new Error('the disk is full'));
+    };
+  });
+  await app.presses('Send');
+  await app.sees('The disk is full');
+  await app.presses('Send');
+  await until({ text: '@Cat', entities: [mention] }, lastText);
+
+  await until(0, () => app.page.evaluate(() => globalThis.client.outbox.items.value.length));
+  await app.chooses('Edit', '@Cat');
+  await app.field.fill('Hi @Cat');
+  await app.presses('Save');
+  await until({ text: 'Hi @Cat', entities: [{ ...mention, offset: 3 }] }, lastText);
+
+  const filler = 'word '.repeat(2000);
+  await app.field.fill(`${filler}@c`);
+  await app.presses('Cat');
+  await app.presses('Send');
+  await app.sees(/^Not sent/);
+  await app.chooses('Edit', /^word word/);
+  await app.field.fill('word @Cat');
+  await app.presses('Save');
+  await until({ text: 'word @Cat', entities: [{ ...mention, offset: 5 }] }, lastText);
 });
 
 appTest('a user accepts a request, reports a message, and blocks the sender', async (fixture) => {
@@ -332,6 +378,7 @@ appTest('without a network, the app starts, keeps a draft, and sends later', asy
   await until('A draft', () => app.field.inputValue());
   await app.presses('Send');
   await app.attaches('Choose a photo', await sampleImage('dawn', 900, 600));
+  await app.presses('Send');
   await app.sees('Uploading… 0%');
   await app.checkScreen('offline');
 
