@@ -354,3 +354,26 @@ browserTest("form drafts: chosen members, a report's reason and an import's name
   await afterBack(openReport, () => button(sheet, /^Spam/).click());
   await sheet.getByRole('heading', { name: /^Spam/ }).waitFor();
 });
+
+browserTest(
+  'form drafts: the forward sheet keeps its chats and its comment through Back and a reload',
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    const group = await fixture.group('Paddlers', ann, bob);
+    await bob.says(talk, 'High tide at six');
+    const sheet = ann.page.getByRole('dialog');
+    const comment = sheet.getByLabel('Add a comment');
+    await ann.chooses('Forward', 'High tide at six');
+    await sheet.getByText('Paddlers').click();
+    await comment.fill('Be on time');
+    await ann.page.goBack();
+    await sheet.waitFor({ state: 'detached' });
+    await reloadOnceStored(ann, 'Be on time');
+    await ann.chooses('Forward', 'High tide at six');
+    await until('Be on time', () => comment.inputValue());
+    await button(sheet, 'Forward').click();
+    await until(true, async () =>
+      JSON.stringify(await bob.call('Messages.History', { conversation_id: group })).includes('Be on time'),
+    );
+  },
+);

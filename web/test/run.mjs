@@ -44,6 +44,7 @@ import './location.test.mjs';
 import './map.test.mjs';
 import './tribes.test.mjs';
 import './form-drafts.test.mjs';
+import './embedded.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';
 import './approval.test.mjs';

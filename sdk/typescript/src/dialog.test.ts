@@ -19,6 +19,14 @@ test('a message of somebody else is unread, once', () => {
   expect(next).toMatchObject({ state: { head: 6, unread: 3, mentions: 2, read: 2 } });
 });
 
+test("a blocked user's @all is unread, but no mention", () => {
+  const group: Dialog = { ...dialog, info: { type: 'GROUP' } };
+  const text = { text: '@all', entities: [{ type: 'mention_all', length: 4 }] };
+  const toAll = { ...said(6, 'bob'), body: { content: { text } } } as Event;
+  expect(applyEvent(group, toAll, 'ann').state).toMatchObject({ unread: 3, mentions: 2 });
+  expect(applyEvent(group, toAll, 'ann', true).state).toMatchObject({ unread: 3, mentions: 1 });
+});
+
 test.each([
   ['MISSED', 3],
   ['CANCELED', 3],

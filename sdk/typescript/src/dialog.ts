@@ -35,14 +35,17 @@ export const isMissedCall = ({ outcome }: CallRecord = {}) =>
 export const canBeUnread = ({ revoked, imported, content }: MessageSent) =>
   !revoked && !imported && !content?.custom?.quiet && (!content?.call || isMissedCall(content.call));
 
-/** applyEvent returns the dialog after a log event. Events that were already applied are ignored. */
-export function applyEvent(dialog: Dialog, event: Event, me: string): Dialog {
+/**
+ * applyEvent returns the dialog after a log event. Events that were already applied are ignored. Set `isBlocked` if the
+ * user has blocked the event's author, whose mentions do not count.
+ */
+export function applyEvent(dialog: Dialog, event: Event, me: string, isBlocked = false): Dialog {
   const state = dialog.state ?? {};
   if ((event.seq ?? 0) <= (state.head ?? 0)) return dialog;
   return {
     ...dialog,
     state: {
-      ...applyToState(state, event, me, dialog.info?.type === 'GROUP'),
+      ...applyToState(state, event, me, dialog.info?.type === 'GROUP', isBlocked),
       ...(event.type === 'MessageSent' && {
         deleted: false,
         ...(event.by === me && limitsAfterSend(dialog, event.at!)),
@@ -58,7 +61,7 @@ const limitsAfterSend = ({ info, state }: Dialog, at: number): DialogState => ({
   request_messages_left: state?.request_messages_left && state.request_messages_left - 1,
 });
 
-function applyToState(state: DialogState, event: Event, me: string, group: boolean): DialogState {
+function applyToState(state: DialogState, event: Event, me: string, group: boolean, isBlocked: boolean): DialogState {
   const last = state.last as Message | undefined;
   switch (event.type) {
     case 'MessageSent':
@@ -70,7 +73,7 @@ function applyToState(state: DialogState, event: Event, me: string, group: boole
         ...state,
         last: event,
         unread: (state.unread ?? 0) + (canBeUnread(event.body) ? 1 : 0),
-        mentions: (state.mentions ?? 0) + (countsAsMention(event.body, me, group) ? 1 : 0),
+        mentions: (state.mentions ?? 0) + (!isBlocked && countsAsMention(event.body, me, group) ? 1 : 0),
       };
     case 'MessageEdited':
       return last?.seq === event.body.seq && event.body.message

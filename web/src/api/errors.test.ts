@@ -26,6 +26,17 @@ test.each([
   expect(error.message).toBe(want);
 });
 
+test.each([
+  ['en', 'You cannot do this in this app.'],
+  ['ru', 'В этом приложении такое действие недоступно.'],
+  ['zh', '你无法在此应用中执行此操作。'],
+] as const)('a refusal by the policy names no policy key in %s', async (code, want) => {
+  language.value = code;
+  const key = 'users_create_chats';
+  const detail = `only the app's backend can do this, because the policy key ${key} is off`;
+  expect(await errorMessage({ code: 'denied', reason: 'server_key_only', detail, params: { key } })).toBe(want);
+});
+
 const invalid = (field: string, requirement: string) => ({
   reason: 'field_invalid',
   detail: `${field} ${requirement}`,

@@ -20,8 +20,8 @@ const formatParam = (value: string) =>
 export async function errorMessage({ code, reason = '', detail = '', params }: Problem): Promise<string> {
   if (code === 'offline') return t.offline;
   if (reason === reasonExpired) return t.mayBeSent;
-  // The server's English is fit for users, unless it names a field or a method.
-  const isReadable = language.value === 'en' && !params?.field && !/[A-Z]\w+\.[A-Z]/.test(detail);
+  // The server's English is fit for users, unless it names a field, a method or a policy key.
+  const isReadable = language.value === 'en' && !params?.field && !/[A-Z]\w+\.[A-Z]|policy key/.test(detail);
   const catalog = isReadable ? undefined : (await catalogs[language.value]().catch(() => undefined))?.default;
   const text = nativeApp?.errorText?.(reason) ?? catalog?.texts[reason];
   const message =

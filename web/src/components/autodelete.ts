@@ -58,7 +58,6 @@ function fetchTimer(conversation_id: number) {
 }
 
 onEvent((event) => {
-  if (event.type === 'DialogLeft') void save(keyOf(event.body.conversation_id!), undefined);
   if (event.type !== 'AutoDeleteChanged' && event.type !== 'AccessChanged') return;
   const conversation = event.conversation!;
   const seconds = autoDelete(conversation);

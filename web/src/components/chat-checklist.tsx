@@ -1,6 +1,6 @@
 // A searchable list for selecting chats.
 
-import { useSignal } from '@preact/signals';
+import { useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
 import { titleOf } from '../store/titles.ts';
@@ -15,19 +15,21 @@ import { Lock } from './lock.tsx';
 interface ChatChecklistProps {
   among: Dialog[];
   initial?: readonly number[]; // An existing selection. If it is set, the user can also select nothing.
+  chosen?: Signal<readonly number[]>; // Holds the selection instead, as for a draft. Only the chats in `among` count.
   action: string | ((ids: readonly number[]) => string);
   below?: (ids: readonly number[]) => ComponentChildren; // Shown between the list and the button.
   done: (ids: readonly number[]) => void;
 }
 
 /** ChatChecklist is a searchable form for selecting chats. */
-export function ChatChecklist({ among, initial, action, below, done }: ChatChecklistProps) {
+export function ChatChecklist({ among, initial, chosen, action, below, done }: ChatChecklistProps) {
   const query = useSignal('');
-  const to = useSignal(initial ?? []);
+  const own = useSignal(initial ?? []);
+  const ids = chosen?.value.filter((id) => among.some((d) => d.conversation_id === id)) ?? own.value;
   const words = wordsOf(query.value);
   const shown = words.length ? among.filter((d) => hasAll(titleOf(d), words)) : among; // A title can need a request.
   const toggle = (id: number) => {
-    to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id];
+    (chosen ?? own).value = ids.includes(id) ? ids.filter((n) => n !== id) : [...ids, id];
   };
   const keys = (e: KeyboardEvent) => {
     focusList(e);
@@ -38,7 +40,7 @@ export function ChatChecklist({ among, initial, action, below, done }: ChatCheck
   };
   const submit = (e: Event) => {
     e.preventDefault();
-    done(to.value);
+    done(ids);
   };
   return (
     <form class="form fixed" onSubmit={submit}>
@@ -71,20 +73,20 @@ export function ChatChecklist({ among, initial, action, below, done }: ChatCheck
                   class="sr"
                   data-item
                   tabIndex={-1}
-                  checked={to.value.includes(d.conversation_id!)}
+                  checked={ids.includes(d.conversation_id!)}
                   onChange={() => toggle(d.conversation_id!)}
                 />
-                <i class="tick many">{to.value.includes(d.conversation_id!) && <Icon name="check" small />}</i>
+                <i class="tick many">{ids.includes(d.conversation_id!) && <Icon name="check" small />}</i>
               </label>
             </li>
           )}
         </VirtualRows>
       </ul>
       {!shown.length && <p class="soft">{t.nothingFound}</p>}
-      {below?.(to.value)}
+      {below?.(ids)}
       <footer class="form-actions">
-        <button class="button main" disabled={!to.value.length && !initial}>
-          {typeof action === 'string' ? action : action(to.value)}
+        <button class="button main" disabled={!ids.length && !initial}>
+          {typeof action === 'string' ? action : action(ids)}
         </button>
       </footer>
     </form>

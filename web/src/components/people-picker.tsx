@@ -51,14 +51,27 @@ interface PickerOptions {
   humansOnly?: boolean; // Omits bots and assistants.
 }
 
+type Limits = Pick<PickerOptions, 'among' | 'without' | 'max' | 'humansOnly'>;
+
+const isOffered = (id: string, { among, without, humansOnly }: Limits): boolean =>
+  id !== me.value &&
+  (among?.includes(id) ?? true) &&
+  !without?.includes(id) &&
+  !(humansOnly && (isBot(id) || isAssistant(id)));
+
+/** withinLimits returns the part of a selection that counts. A draft can be older than the picker's limits. */
+export const withinLimits = (ids: readonly string[], limits: Limits): readonly string[] =>
+  ids.filter((id) => isOffered(id, limits)).slice(-(limits.max ?? Infinity));
+
 /** peoplePickerSheet returns a sheet that passes the selected user IDs to `done`. */
 export const peoplePickerSheet =
   ({ form, title, action, done, back, ...limits }: PickerOptions) =>
   () => {
     const chosen = useDraft<readonly string[]>(form, 'people', []);
     const query = useSignal('');
+    const ids = withinLimits(chosen.value, limits);
     const end = () => {
-      if (chosen.value.length) void submitDraft(form, Promise.resolve(done(chosen.value)));
+      if (ids.length) void submitDraft(form, Promise.resolve(done(ids)));
     };
     return (
       <Sheet title={title}>
@@ -69,7 +82,7 @@ export const peoplePickerSheet =
               {t.back}
             </button>
           )}
-          <button class="button main" disabled={!chosen.value.length} onClick={end}>
+          <button class="button main" disabled={!ids.length} onClick={end}>
             {action}
           </button>
         </footer>
@@ -80,8 +93,8 @@ export const peoplePickerSheet =
 /** PeoplePicker is a searchable user list. If `children` is set, it replaces the list. */
 export function PeoplePicker(props: PickerProps) {
   const noSelection = useSignal<readonly string[]>([]);
-  const { chosen = noSelection, open, sought, hint, done, without = [], among, max = Infinity } = props;
-  const { humansOnly, firstRows, otherRows, children } = props;
+  const { chosen = noSelection, open, sought, hint, done, among, firstRows, otherRows, children } = props;
+  const selected = withinLimits(chosen.value, props);
   useEffect(() => void loadAcquaintances(), []);
   const found = useFound(among ? '' : sought.value);
   const members = useDirectory(among ? undefined : sought.value.trim());
@@ -89,18 +102,16 @@ export function PeoplePicker(props: PickerProps) {
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
   const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
   const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => !words.length || matches(person(id)));
-  const shown = [...new Set([...known, ...found, ...members])].filter(
-    (id) => id !== me.value && !without.includes(id) && !(humansOnly && (isBot(id) || isAssistant(id))),
-  );
+  const shown = [...new Set([...known, ...found, ...members])].filter((id) => isOffered(id, props));
   const howToFind = hasDirectory.value ? t.searchDirectory : t.howToFindPeople;
   const toggle = (id: string) => {
-    chosen.value = chosen.value.includes(id) ? chosen.value.filter((c) => c !== id) : [...chosen.value, id].slice(-max);
+    chosen.value = selected.includes(id) ? selected.filter((c) => c !== id) : withinLimits([...selected, id], props);
   };
   const keys = (e: KeyboardEvent) => {
     focusList(e);
     if (e.key !== 'Enter') return; // Enter selects the first match, or confirms if the field is empty.
     e.preventDefault();
-    if (children || (!words.length && chosen.value.length)) return done();
+    if (children || (!words.length && selected.length)) return done();
     if (!words.length || !shown[0]) return;
     if (open) return open(shown[0]);
     toggle(shown[0]);
@@ -124,9 +135,9 @@ export function PeoplePicker(props: PickerProps) {
           />
         </label>
       </div>
-      {chosen.value.length > 0 && (
+      {selected.length > 0 && (
         <ul class="chosen">
-          {chosen.value.map((id) => (
+          {selected.map((id) => (
             <li key={id}>
               <button
                 type="button"
@@ -155,7 +166,7 @@ export function PeoplePicker(props: PickerProps) {
                   </button>
                 </li>
               ) : (
-                <PersonRow row={row} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+                <PersonRow row={row} id={id} on={selected.includes(id)} toggle={toggle} />
               )
             }
           </VirtualRows>

@@ -8,9 +8,13 @@ import type { Dialog } from './dialog.ts';
 import { lastError } from './outbox.ts';
 import { dialogs } from './state.ts';
 import { scheduleSync } from './sync.ts';
+import { usersMay } from './message-limits.ts';
 
 export const directWith = (user: string): Dialog | undefined =>
   [...dialogs.value.values()].find((d) => d.peer === user && !d.former && !isSecret(d.conversation_id));
+
+/** mayMessage reports whether the user has a direct chat with someone, or may create one. */
+export const mayMessage = (user: string): boolean => usersMay('create_chats') || Boolean(directWith(user));
 
 /** here returns the open chat's ID. A shared group can grant permission to message its members. */
 const here = () =>

@@ -1,6 +1,7 @@
-// Tracks the server's time limits for editing and revoking messages, so that the UI hides actions that
-// would fail.
+// Tracks the server's time limits for editing and revoking messages, and what its policy lets users do, so that the UI
+// hides actions that would fail.
 
+import { signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { MessageLimitsResponse } from '@kith/sdk/types';
 import { isSecret } from './encryption.ts';
@@ -17,31 +18,40 @@ type Limits = MessageLimitsResponse & { read?: number };
 const unlimited = -1;
 
 /** Assume no limits until they are fetched. The server enforces them regardless. */
-let limits: Limits = { edit_ms: unlimited, revoke_direct_ms: unlimited, revoke_group_ms: unlimited };
+const limits = signal<Limits>({ edit_ms: unlimited, revoke_direct_ms: unlimited, revoke_group_ms: unlimited });
 
 function learn(said: Limits) {
-  limits = said;
+  limits.value = said;
   if (said.now && said.read) setTime({ server: said.now, device: said.read, speed: said.clock_speed ?? 1 });
 }
 
 void load<Limits>('limits').then((kept) => {
-  if (!limits.now) learn(kept.get('limits') ?? limits);
+  if (!limits.value.now) learn(kept.get('limits') ?? limits.value);
 });
 onEvent(({ type }) => {
   if (type !== 'Connected') return;
   call('Messages.Limits', {}).then(
     (said) => {
       learn({ ...said, read: Date.now() });
-      return save('limits', limits);
+      return save('limits', limits.value);
     },
     () => {},
   ); // Retried on reconnect.
 });
 
+/** A UserPermission is one that a policy key, such as `users_create_chats`, can leave to the app's backend. */
+export type UserPermission = 'create_chats' | 'change_members' | 'change_profiles';
+
+/** usersMay reports whether users have a permission. The `needs` option of a method says which one it requires. */
+export const usersMay = (permission: UserPermission): boolean => !limits.value[`cannot_${permission}`];
+
+/** limitsKnown resolves once the limits have been fetched, on this visit or an earlier one. */
+export const limitsKnown = new Promise<void>((resolve) => limits.subscribe(({ now }) => now && resolve()));
+
 const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && serverNow() - at <= ms);
 
 /** stillEditable reports whether a message is within the edit time limit. */
-export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
+export const stillEditable = (sentAt: number) => within(sentAt, limits.value.edit_ms);
 
 /** revocable reports whether the user can delete a message for everyone. */
 export function revocable(d: Dialog, message: Message): boolean {
@@ -51,11 +61,11 @@ export function revocable(d: Dialog, message: Message): boolean {
   if (d.peer)
     return (
       d.side !== 'ASKED' &&
-      (mine || Boolean(limits.revoke_direct_by_either)) &&
-      within(message.at, limits.revoke_direct_ms)
+      (mine || Boolean(limits.value.revoke_direct_by_either)) &&
+      within(message.at, limits.value.revoke_direct_ms)
     );
-  return moderates(d, 'DELETE_MESSAGES') || (mine && within(message.at, limits.revoke_group_ms));
+  return moderates(d, 'DELETE_MESSAGES') || (mine && within(message.at, limits.value.revoke_group_ms));
 }
 
 /** clearable reports whether the user can clear a direct chat's history for both sides. */
-export const clearable = (d: Dialog) => Boolean(d.peer && !d.side && limits.clear_direct);
+export const clearable = (d: Dialog) => Boolean(d.peer && !d.side && limits.value.clear_direct);

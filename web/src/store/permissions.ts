@@ -2,15 +2,31 @@
 
 import type { KithError, OutboxItem } from '@kith/sdk';
 import { hasPermission, type Permission } from '@kith/sdk/dialog';
-import type { Content } from '@kith/sdk/types';
+import type { Content, RightKind } from '@kith/sdk/types';
 import { rank, type Dialog } from './dialog.ts';
 import { isEncrypted } from './encrypted.ts';
 import { itemsOf } from './message-content.ts';
+import { usersMay, type UserPermission } from './message-limits.ts';
+
+/** The rights that are of no use to a member if the policy leaves their actions to the app's backend. */
+const needs: Partial<Record<string, UserPermission>> = {
+  INVITE: 'change_members',
+  APPROVE: 'change_members',
+  BAN: 'change_members',
+  MANAGE_ROLES: 'change_members',
+  CHANGE_INFO: 'change_profiles',
+};
+
+const isUsable = (right: string) => !needs[right] || usersMay(needs[right]);
+
+/** hasRight reports whether a member's rights include one, and the policy lets users exercise it. */
+export const hasRight = (rights: readonly string[] | undefined, right: RightKind): boolean =>
+  Boolean(rights?.includes(right)) && isUsable(right);
 
 /** may reports whether the user has a permission in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
   if (d.visitor || (act === 'pin' && isEncrypted(d.conversation_id))) return false;
-  return hasPermission(d, act);
+  return hasPermission(d, act) && isUsable(act.toUpperCase());
 }
 
 export const isAdmin = (d: Dialog) => rank[d.info?.role ?? 'MEMBER'] >= rank.ADMIN;

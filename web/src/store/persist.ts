@@ -9,7 +9,10 @@ export { beforeErase, storageKey };
 /** load returns all rows whose keys have the given prefix. */
 export const load = <T>(prefix: string) => kith.storage.read(prefix) as Promise<Map<string, T>>;
 
-/** save writes a row, or deletes it if `value` is undefined. After a sign-out, it does nothing. */
+/**
+ * save writes a row, or deletes it if `value` is undefined. After a sign-out, it does nothing. If the row belongs to a
+ * chat or a thread, put its ID in the key, and list its kind in chat-rows.ts.
+ */
 export const save = (key: string, value: unknown): Promise<void> => kith.storage.write([[key, value]]).catch(() => {});
 
 /** autosave persists the result of `read` whenever its signals change. Writes are batched once per second. */

@@ -5,7 +5,7 @@ import { messagesOf } from '@kith/sdk/log';
 import type { DialogInfo } from '@kith/sdk/types';
 import { computed, type ReadonlySignal } from '@preact/signals';
 import { kith } from '../api/client.ts';
-import type { Dialog } from './dialog.ts';
+import { hasPosts, type Dialog } from './dialog.ts';
 
 const { dialogs, log } = kith.state;
 
@@ -19,6 +19,9 @@ export const hasThreads = (d?: Dialog) =>
 
 /** chatOf returns the group or channel of an opened thread. For any other conversation, it returns the argument. */
 export const chatOf = (conversation: number) => threads.rootOf(conversation)?.chat ?? conversation;
+
+/** showsTyping is false in a channel and its comments, where the server ignores typing. */
+export const showsTyping = (conversation: number): boolean => !hasPosts(dialogs.value.get(chatOf(conversation)));
 
 const threadDialogs = new Map<number, ReadonlySignal<Dialog>>();
 

@@ -18,6 +18,7 @@ import { Shortcuts } from './shortcuts.tsx';
 import { estimateStorage, storageUsage, StorageSettings } from './storage.tsx';
 import { signOut } from '../../identity/accounts/sign-out.tsx';
 import { settingsLinks, settingsPages, type SettingsPage } from '../../slots/settings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const privacy = () => import('./privacy.tsx');
 const notifications = () => import('./notifications.tsx');
@@ -30,7 +31,10 @@ function page(name: keyof typeof t.settingsPages, icon: IconName, view: VNode, m
 
 /** listPages returns the pages in menu order. The first is the profile, which has its own row above the menu. */
 const listPages = (): SettingsPage[] => [
-  page('profile', 'people', <Profile />, { aside: <OwnCard />, isHidden: true }),
+  page('profile', 'people', <Profile />, {
+    aside: usersMay('change_profiles') ? <OwnCard /> : undefined,
+    isHidden: true,
+  }),
   page('account', 'at', <Lazy load={() => import('../../identity/legal/account.tsx')} name="AccountSettings" />),
   page('notifications', 'bell', <Lazy load={notifications} name="Notifications" />, {
     aside: <Lazy load={notifications} name="NotificationPreview" quiet />,
@@ -47,7 +51,9 @@ const listPages = (): SettingsPage[] => [
   page('storage', 'box', <StorageSettings />, { value: storageUsage.value ? formatBytes(storageUsage.value) : '' }),
   page('keys', 'keyboard', <Shortcuts />),
   ...settingsPages.tools.all(),
-  page('invite', 'share', <Lazy load={() => import('../../users/people/invite-friends.tsx')} name="InviteFriends" />),
+  page('invite', 'share', <Lazy load={() => import('../../users/people/invite-friends.tsx')} name="InviteFriends" />, {
+    isHidden: !usersMay('create_chats'),
+  }),
   ...settingsPages.support.all(),
   page('terms', 'lock', <Lazy load={() => import('../../identity/legal/terms.tsx')} name="Terms" />),
 ];

@@ -9,6 +9,7 @@ import { settingsPages } from '../../slots/settings.ts';
 import { isBot } from '../../store/dialog.ts';
 import { Lazy, lazyModule } from '../../ui/lazy.tsx';
 import { labels } from './labels.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const loadStart = () => withStrings(import('./start.tsx'));
 const loadProfile = () => withStrings(import('./profile.tsx'));
@@ -84,6 +85,6 @@ settingsPages.tools.add(() => {
     title: labels.settingsTitle,
     icon: 'bot',
     view: <Lazy load={() => withStrings(import('./settings.tsx'))} name="MyBots" />,
-    isHidden: !own?.enabled && !own?.bots,
+    isHidden: !(own?.enabled && usersMay('create_chats')) && !own?.bots,
   };
 });

@@ -16,6 +16,7 @@ import { useBotSettings } from './info.ts';
 import { Row } from './row.tsx';
 import { strings } from './strings.ts';
 import { usePagedQuery } from '../../store/queries.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 export function BotProfileRows({ id }: { id: string }) {
   const { settings, error } = useBotSettings(id);
@@ -24,8 +25,10 @@ export function BotProfileRows({ id }: { id: string }) {
   return (
     <>
       <li class="small soft">{error ?? strings.thirdParty}</li>
-      {settings && <Row icon="people" name={strings.addToGroup} act={() => pickChats(id, 'GROUP', groupHint)} />}
-      {settings && eligibleChats('CHANNEL').length > 0 && (
+      {settings && usersMay('change_members') && (
+        <Row icon="people" name={strings.addToGroup} act={() => pickChats(id, 'GROUP', groupHint)} />
+      )}
+      {settings && usersMay('change_members') && eligibleChats('CHANNEL').length > 0 && (
         <Row icon="megaphone" name={strings.addToChannel} act={() => pickChats(id, 'CHANNEL', strings.adminHint)} />
       )}
       {(chat?.peer === id || (chat?.info?.type === 'GROUP' && Boolean(chat.info.bots))) && (

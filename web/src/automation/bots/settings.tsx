@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { httpCall } from '../../api/http.ts';
 import type { BotInfo } from '@kith/sdk/types';
-import { openDirect } from '../../store/directs.ts';
+import { mayMessage, openDirect } from '../../store/directs.ts';
 import { ProviderSetting } from './payment-provider.tsx';
 import { toUsername } from '../../route.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
@@ -19,6 +19,7 @@ import { Row } from './row.tsx';
 import { strings } from './strings.ts';
 import { CopyRow, showToken } from './token.tsx';
 import { publicLink, serverOrigin } from '../../api/platform.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 export function MyBots() {
   const selected = useSignal<string | undefined>(undefined);
@@ -34,7 +35,9 @@ export function MyBots() {
     <>
       <p class="soft">{enabled ? strings.about : strings.disabled}</p>
       <Rows>
-        {enabled && <Row icon="plus" name={strings.newBot} act={() => openSheet(() => <BotForm />)} />}
+        {enabled && usersMay('create_chats') && (
+          <Row icon="plus" name={strings.newBot} act={() => openSheet(() => <BotForm />)} />
+        )}
         {bots.map((b) => (
           <li key={b.bot_id}>
             <button class="wide" onClick={() => select(b.bot_id)}>
@@ -79,8 +82,10 @@ function BotPage({ bot, back }: { bot: BotInfo; back: () => void }) {
         </li>
         <CopyRow name={strings.link} text={publicLink(toUsername(bot.username!))} />
         <CopyRow name={strings.apiAddress} text={serverOrigin()} />
-        <Row icon="chats" name={strings.openChat} act={() => openDirect(bot_id)} />
-        <Row icon="write" name={strings.editBot} act={() => openSheet(() => <BotForm bot={bot} />)} />
+        {mayMessage(bot_id) && <Row icon="chats" name={strings.openChat} act={() => openDirect(bot_id)} />}
+        {usersMay('change_profiles') && (
+          <Row icon="write" name={strings.editBot} act={() => openSheet(() => <BotForm bot={bot} />)} />
+        )}
         <ProviderSetting bot_id={bot_id} />
         <Row icon="key" name={strings.newToken} act={rotate} />
         <Row icon="bin" name={strings.deleteBot} act={remove} bad />

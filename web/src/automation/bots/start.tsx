@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../../api/socket.ts';
-import { openSoon } from '../../store/directs.ts';
+import { mayMessage, openSoon } from '../../store/directs.ts';
 import { t } from '../../i18n/index.ts';
 import { MessageText } from '../../components/text/message-text.tsx';
 import { botUsername, type Dialog } from '../../store/dialog.ts';
@@ -82,7 +82,7 @@ export function BotDeepLink({ id, parameter }: { id: string; parameter: string }
           <BotIntro id={id} />
         </ul>
       </div>
-      <StartButton disabled={busy.value || !connected.value} onClick={start} />
+      {mayMessage(id) && <StartButton disabled={busy.value || !connected.value} onClick={start} />}
     </section>
   );
 }

@@ -14,6 +14,7 @@ import { log } from '../../store/state.ts';
 import { composerField, rovingTabIndex } from '../../ui/keyboard.ts';
 import { strings } from './strings.ts';
 import { Thumbnail } from './thumbnail.tsx';
+import { mayMessage } from '../../store/directs.ts';
 
 /** How long a query must stay unchanged before it is sent, in ms. */
 const debounceMs = 300;
@@ -36,7 +37,7 @@ export function Results({ conversation, bot, query }: { conversation: number; bo
   const grid = results.every(isImage);
   return (
     <div class="inline-panel" aria-busy={loading || sending.value}>
-      {button_text && (
+      {button_text && mayMessage(bot.bot_id!) && (
         <button type="button" class="button little" onClick={() => start(bot, start_parameter!).catch(showError)}>
           {button_text}
         </button>

@@ -45,6 +45,7 @@ import { Lock } from '../../components/lock.tsx';
 import { chatListButtons, chatListNotices, chatListPlaceholders } from '../../slots/chat-list.ts';
 import { closePlace, currentPlace, openPlace } from './place.ts';
 import { missedCallFrom } from '../../store/missed-calls.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const kinds = {
   all: () => true,
@@ -103,9 +104,11 @@ export function Chats() {
         <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
           <Icon name="folder" />
         </button>
-        <button class="icon" aria-label={t.newChat} onClick={() => void openNewChat()}>
-          <Icon name="write" />
-        </button>
+        {(usersMay('create_chats') || usersMay('change_members')) && (
+          <button class="icon" aria-label={t.newChat} onClick={() => void openNewChat()}>
+            <Icon name="write" />
+          </button>
+        )}
       </header>
       <SearchField first={shown[0]} />
       {searching.value && <Lazy load={() => import('../../messaging/search/filters.tsx')} name="SearchFilters" quiet />}

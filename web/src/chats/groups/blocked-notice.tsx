@@ -22,7 +22,8 @@ async function membersAmong(conversation_id: number, ids: string[]) {
   return here.map((m) => m.user_id!);
 }
 
-export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
+/** useBlockedMembers returns the members of a group whom the user has blocked. */
+export function useBlockedMembers(d: Dialog): string[] {
   const requested = useSignal<readonly string[]>([]);
   const moved = useSignal(new Map<string, boolean>()); // Joins (true) and departures (false) since the lookup.
   const all = blocked.value.map((b) => b.user_id!);
@@ -50,7 +51,11 @@ export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
       stop();
     };
   }, [d.conversation_id, connected.value, all.join()]);
-  const ids = all.filter((id) => moved.value.get(id) ?? requested.value.includes(id));
+  return all.filter((id) => moved.value.get(id) ?? requested.value.includes(id));
+}
+
+export function BlockedMemberNotice({ dialog }: { dialog: Dialog }) {
+  const ids = useBlockedMembers(dialog);
   if (!ids.length) return null;
   return (
     <p class="chat-notice small" role="status">

@@ -9,6 +9,7 @@ import { hasPosts, moderates } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { me } from '../../store/state.ts';
 import { Lazy } from '../../ui/lazy.tsx';
+import { usersMay } from '../../store/message-limits.ts';
 
 const loadInviteButtons = () => import('./invite-buttons.tsx');
 
@@ -34,7 +35,8 @@ messageMenuItems.safety.add(
     by &&
     by !== me.value &&
     dialog.info?.type === 'GROUP' &&
-    moderates(dialog, 'BAN') && {
+    moderates(dialog, 'BAN') &&
+    usersMay('change_members') && {
       icon: 'out',
       name: t.removeAuthor,
       act: async () => (await import('./moderation.tsx')).askBan(dialog.conversation_id!, by),

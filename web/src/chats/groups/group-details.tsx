@@ -15,12 +15,13 @@ import { AutoDelete, ChatActions, Files } from './detail-rows.tsx';
 import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { InviteButtons } from './invite-buttons.tsx';
-import { Dissolve, Leave } from './leave.tsx';
+import { LeaveIfBlocking, Dissolve, Leave } from './leave.tsx';
 import { Link } from '../../components/join-link.tsx';
 import { detailsNotes, groupAccessRows, groupContentRows } from '../../slots/details.ts';
 import { Modes } from './modes.tsx';
 import { GroupHeader } from './header.tsx';
 import { useOnlineCount } from './presence.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
@@ -53,15 +54,19 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
           {group.value && !encrypted && <PublicLink group={group.value} />}
-          {!group.value?.username && (joinable || group.value?.join_rule === 'BY_REQUEST') && (
-            <Link conversation={conversation} />
-          )}
+          {usersMay('change_members') &&
+            !group.value?.username &&
+            (joinable || group.value?.join_rule === 'BY_REQUEST') && <Link conversation={conversation} />}
           {group.value && groupAccessRows.render(d, group.value)}
           {d.info?.role !== 'OWNER' && (
             <ReportRow conversation_id={conversation} hasEarlier={!d.info?.encrypted && !d.info?.username} />
           )}
-          <Leave dialog={d} />
-          {d.info?.role === 'OWNER' && <Dissolve dialog={d} />}
+          {usersMay('change_members') ? (
+            <Leave dialog={d} />
+          ) : (
+            d.info?.type === 'GROUP' && <LeaveIfBlocking dialog={d} />
+          )}
+          {d.info?.role === 'OWNER' && usersMay('change_members') && <Dissolve dialog={d} />}
         </Rows>
         <Lazy load={() => import('./member-tabs.tsx')} name="MemberTabs" props={{ dialog: d, group }} />
       </div>

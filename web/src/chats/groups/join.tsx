@@ -25,6 +25,7 @@ import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { strings } from './strings.ts';
 import { UnsentDraft } from '../../components/unsent-text.tsx';
 import { openPerson } from '../../slots/people.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 export function JoinScreen({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
@@ -98,6 +99,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
   const removed = was?.why === 'removed' || refused.value === 'denied';
   const controls =
     joinable &&
+    usersMay('change_members') &&
     (group.value!.needs_approval ? (
       <JoinRequestForm group={group.value!} link={link} done={ask} />
     ) : (

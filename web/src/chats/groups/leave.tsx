@@ -7,6 +7,7 @@ import type { Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
 import { saveDraft, setDraft } from '../../store/drafts.ts';
+import { useBlockedMembers } from './blocked-notice.tsx';
 
 /**
  * Leave renders the leave and delete actions. An owner must transfer ownership before leaving a chat with
@@ -32,6 +33,10 @@ export function Leave({ dialog: d }: { dialog: Dialog }) {
     />
   );
 }
+
+/** LeaveIfBlocking is for groups whose members the backend manages. A user can still leave to avoid a blocked member. */
+export const LeaveIfBlocking = ({ dialog }: { dialog: Dialog }) =>
+  useBlockedMembers(dialog).length > 0 && <Leave dialog={dialog} />;
 
 export function Dissolve({ dialog: d }: { dialog: Dialog }) {
   const words = d.info?.type === 'CHANNEL' ? t.dissolveChannel : t.dissolveGroup;

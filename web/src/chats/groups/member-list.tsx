@@ -12,7 +12,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { openMenu, type MenuItem } from '../../ui/menu.tsx';
 import { confirm, openSheet } from '../../ui/sheet.tsx';
 import { Skeleton } from '../../ui/skeleton.tsx';
-import { isAdmin, may } from '../../store/permissions.ts';
+import { hasRight, isAdmin, may } from '../../store/permissions.ts';
 import { subscribePresence, presenceLabel } from '../../store/presence.ts';
 import { isAssistant, isBot, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
@@ -28,6 +28,7 @@ import { openPerson } from '../../slots/people.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 import { VirtualRows, type RowProps } from '../../ui/virtual-rows.tsx';
+import { usersMay } from '../../store/message-limits.ts';
 
 const page = 50;
 
@@ -267,6 +268,7 @@ const reporting = ({ group, member: { user_id } }: MemberRowProps): MenuItem[] =
  * without their consent.
  */
 function resigning({ group, member: { user_id = '', role, roles = [] }, renew }: MemberRowProps): MenuItem[] {
+  if (!usersMay('change_members')) return [];
   if (!group || user_id !== me.value || role === 'OWNER' || (role !== 'ADMIN' && !roles.length)) return [];
   const conversation_id = group.conversation_id!;
   const act = async () => {
@@ -290,8 +292,8 @@ function itemsFor({ group, member: m, happens, renew }: MemberRowProps): MenuIte
   const user_id = m.user_id!;
   const name = nameOf(person(user_id));
   const human = !isAssistant(user_id);
-  const owner = human && group.role === 'OWNER';
-  const can = (right: Right) => Boolean(group.rights?.includes(right));
+  const owner = human && group.role === 'OWNER' && usersMay('change_members');
+  const can = (right: Right) => hasRight(group.rights, right);
   const sheet = (which: 'askRoles' | 'askRestrict' | 'askBan') => async () =>
     (await import('./moderation.tsx'))[which](conversation_id, user_id, renew);
   const appoint = (role: Role) => {

@@ -4,7 +4,7 @@
 import { useSignal, type Signal } from '@preact/signals';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { Lazy } from '../../ui/lazy.tsx';
-import { isAdmin } from '../../store/permissions.ts';
+import { hasRight, isAdmin } from '../../store/permissions.ts';
 import type { Dialog } from '../../store/dialog.ts';
 import { formatDuration, formatNumber, t } from '../../i18n/index.ts';
 import { Members } from './member-list.tsx';
@@ -12,6 +12,7 @@ import { RemovedMembers } from './removed.tsx';
 import type { Right } from './rights.ts';
 import { Rules } from './rules.tsx';
 import { strings } from './strings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** MemberTabs opens on the tab named by `first`, if the user has access to it. `group` comes from useGroup. */
 export function MemberTabs({
@@ -25,7 +26,7 @@ export function MemberTabs({
 }) {
   const chosen = useSignal(first);
   const now = group.value;
-  const can = (right: Right) => now?.rights?.includes(right);
+  const can = (right: Right) => hasRight(now?.rights, right);
   const channel = d.info?.type === 'CHANNEL';
   const parts = Object.entries({
     members: channel ? (isAdmin(d) ? t.subscribersTitle : t.admins) : t.membersTitle,
@@ -34,7 +35,7 @@ export function MemberTabs({
       (now?.requests || now?.join_rule === 'BY_REQUEST' || chosen.value === 'requests') &&
       strings.parts.requests,
     links: (can('INVITE') || can('APPROVE')) && strings.parts.links,
-    roles: can('MANAGE_ROLES') && strings.parts.roles,
+    roles: can('MANAGE_ROLES') && usersMay('change_profiles') && strings.parts.roles,
     rules: can('CHANGE_SETTINGS') && strings.parts.permissions,
     removed: can('BAN') && t.removedTitle,
     log: can('SEE_LOG') && strings.parts.log,

@@ -13,6 +13,7 @@ import { formatFutureTime, formatDuration, formatList, t } from '../../i18n/inde
 import { applicableRights, memberRights, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 interface Props {
   group: GetGroupResponse;
@@ -67,18 +68,20 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
   return (
     <Sheet title={nameOf(person(user_id))}>
       <form id="roles" class="form scroll" onSubmit={save}>
-        <label class="field">
-          <input
-            maxLength={16}
-            placeholder={strings.title}
-            aria-label={strings.title}
-            dir="auto"
-            value={title.value}
-            onInput={(e) => {
-              title.value = e.currentTarget.value;
-            }}
-          />
-        </label>
+        {usersMay('change_profiles') && (
+          <label class="field">
+            <input
+              maxLength={16}
+              placeholder={strings.title}
+              aria-label={strings.title}
+              dir="auto"
+              value={title.value}
+              onInput={(e) => {
+                title.value = e.currentTarget.value;
+              }}
+            />
+          </label>
+        )}
         {group.roles ? (
           <ul class="rows">
             {group.roles.map(({ id = 0, ...role }) => (

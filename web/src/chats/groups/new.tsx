@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { isSpambot, SpambotRow } from '../../components/spambot.tsx';
-import { openDirect, openSoon } from '../../store/directs.ts';
+import { mayMessage, openDirect, openSoon } from '../../store/directs.ts';
 import { deviceState } from '../../store/encryption.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Switch } from '../../ui/rows.tsx';
@@ -13,7 +13,7 @@ import { strings as ofPublic } from '../public/strings.ts';
 import { navigate, toChat } from '../../route.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { t } from '../../i18n/index.ts';
-import { commonGroups, invite } from '../../store/acquaintances.ts';
+import { acquaintances, commonGroups, invite } from '../../store/acquaintances.ts';
 import { showInviteResult } from './invite.tsx';
 import { parseGroupLink } from '../../components/join-link.tsx';
 import { mayBeMessage, PeoplePicker } from '../../components/people-picker.tsx';
@@ -25,6 +25,7 @@ import { offers } from '../../store/features.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { createItems } from '../../slots/chat-list.ts';
 import { newChatExtras } from '../../slots/native.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** afterClosing returns a handler that closes the sheet and then acts. */
 const afterClosing = (act: () => unknown) => () => {
@@ -45,7 +46,7 @@ export function NewChat() {
   };
   const actions = (
     <>
-      <CreateRows />
+      {usersMay('create_chats') && <CreateRows />}
       {newChatExtras.render()}
       <ActionRow
         roving
@@ -62,6 +63,7 @@ export function NewChat() {
     <Sheet title={t.newChatTitle}>
       <PeoplePicker
         open={write}
+        among={usersMay('create_chats') ? undefined : acquaintances.value.filter(mayMessage)}
         sought={query}
         hint={t.nameOrLink}
         firstRows={!query.value.trim() && actions}
@@ -110,6 +112,7 @@ const formOf = (channel: boolean) => (channel ? 'channel new' : 'group new');
 function NewGroup({ channel }: { channel: boolean }) {
   const chosen = useDraft<readonly string[]>(formOf(channel), 'members', []);
   const query = useSignal('');
+  const invites = usersMay('change_members');
   const naming = useSignal(false);
   const next = () => {
     naming.value = true;
@@ -117,6 +120,7 @@ function NewGroup({ channel }: { channel: boolean }) {
   const back = () => {
     naming.value = false;
   };
+  if (!invites) return <Name channel={channel} chosen={[]} back={() => openSheet(NewChat)} />;
   if (naming.value) return <Name channel={channel} chosen={chosen.value} back={back} />;
   return (
     <Sheet title={channel ? strings.addSubscribers : strings.addMembers}>
@@ -171,7 +175,7 @@ function Name({ channel, chosen, back }: { channel: boolean; chosen: readonly st
     <Sheet title={title}>
       <form class="form scroll" onSubmit={(e) => void create(e)}>
         <p class="small soft">{channel ? t.channelDescription : t.groupDescription}</p>
-        {photo.field}
+        {usersMay('change_profiles') && photo.field}
         <label class="field">
           <input
             autofocus

@@ -10,12 +10,13 @@ import { t } from '../../i18n/index.ts';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
 import { publicLink } from '../../api/platform.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const linkTo = (username: string) => publicLink(toUsername(username));
 
 /** PublicLink is a settings row. In a private chat, only the owner sees it. */
 export function PublicLink({ group }: { group: GetGroupResponse }) {
-  const editable = group.role === 'OWNER' && !group.tribe_id;
+  const editable = group.role === 'OWNER' && !group.tribe_id && usersMay('change_profiles');
   const edit = async () => {
     const { UsernameSheet } = await import('./username.tsx');
     openSheet(() => <UsernameSheet group={group} />);

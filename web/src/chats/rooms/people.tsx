@@ -21,6 +21,7 @@ import { isRoomAdmin, type RoomSession } from './session.ts';
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
 import { openPerson } from '../../slots/people.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** The available mute durations, in seconds. */
 const mutes = [600, 24 * 3600];
@@ -37,6 +38,7 @@ function actsOn(visit: RoomSession, { user_id = '', kind, offered }: RoomStatus)
     );
   };
   const item = (icon: IconName, name: string, act: () => void, bad?: boolean) => ({ icon, name, act, bad });
+  if (!usersMay('change_members')) return [];
   if (!isRoomAdmin(visit) || kind === 'OWNER' || (kind === 'ADMIN' && !owns && user_id !== me.value)) return [];
   const lift = kind && kind !== 'KIND_UNSPECIFIED' ? [item('retry', strings.lift[kind], set())] : [];
   const ask =
@@ -223,7 +225,7 @@ export function Settings({ visit }: { visit: RoomSession }) {
             </span>
             <Copy text={link} />
           </li>
-          {isRoomAdmin(visit) && (
+          {isRoomAdmin(visit) && usersMay('change_profiles') && (
             <Switch
               name={strings.muteAll}
               hint={strings.muteAllDescription}
@@ -235,40 +237,42 @@ export function Settings({ visit }: { visit: RoomSession }) {
         </ul>
         {isRoomAdmin(visit) && (
           <>
-            <form class="form" onSubmit={save}>
-              <label class="field">
-                <input
-                  placeholder={t.name}
-                  aria-label={t.name}
+            {usersMay('change_profiles') && (
+              <form class="form" onSubmit={save}>
+                <label class="field">
+                  <input
+                    placeholder={t.name}
+                    aria-label={t.name}
+                    dir="auto"
+                    value={name.value}
+                    onInput={(e) => {
+                      name.value = e.currentTarget.value;
+                    }}
+                  />
+                </label>
+                <textarea
+                  class="field"
+                  rows={2}
+                  placeholder={strings.announcement}
+                  aria-label={strings.announcement}
                   dir="auto"
-                  value={name.value}
+                  value={announcement.value}
                   onInput={(e) => {
-                    name.value = e.currentTarget.value;
+                    announcement.value = e.currentTarget.value;
                   }}
                 />
-              </label>
-              <textarea
-                class="field"
-                rows={2}
-                placeholder={strings.announcement}
-                aria-label={strings.announcement}
-                dir="auto"
-                value={announcement.value}
-                onInput={(e) => {
-                  announcement.value = e.currentTarget.value;
-                }}
-              />
-              <footer class="form-actions">
-                <button class="button main" disabled={!changed}>
-                  {t.save}
-                </button>
-              </footer>
-            </form>
+                <footer class="form-actions">
+                  <button class="button main" disabled={!changed}>
+                    {t.save}
+                  </button>
+                </footer>
+              </form>
+            )}
             <h3>{strings.standings}</h3>
             <People visit={visit} method="Rooms.Statuses" />
           </>
         )}
-        {status === 'OWNER' && (
+        {status === 'OWNER' && usersMay('change_members') && (
           <p class="pad">
             <button class="button bad" onClick={dissolve}>
               {strings.dissolve}

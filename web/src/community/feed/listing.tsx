@@ -11,6 +11,7 @@ import { useQuery } from '../../store/queries.ts';
 import { consentSetting } from '../../store/consent-setting.ts';
 import { chooseDistrict } from './area.tsx';
 import { strings } from './strings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** Enough characters for the server's limit of 10 tags of 30 characters, plus separators. */
 const longestTags = 320;
@@ -20,7 +21,7 @@ export function Listing() {
   return (
     <Rows>
       <Switch name={strings.listMe} hint={strings.listMeDescription} {...listed} />
-      {listed.on && <ListingFields />}
+      {listed.on && usersMay('change_profiles') && <ListingFields />}
     </Rows>
   );
 }

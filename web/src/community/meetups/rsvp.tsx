@@ -12,6 +12,7 @@ import type { MeetupState } from './card.tsx';
 import { joinWithDots, isFull, isActive, statusLabel } from './row.tsx';
 import { strings } from './strings.ts';
 import { capitalize } from '../../i18n/sentence.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 type Rsvp = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
 
@@ -41,9 +42,11 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
   if (!isActive(g) || g.organises) return null;
   if (!g.member)
     return (
-      <button class="button" onClick={() => void join(conversation_id, renew)}>
-        {strings.joinToAnswer}
-      </button>
+      usersMay('change_members') && (
+        <button class="button" onClick={() => void join(conversation_id, renew)}>
+          {strings.joinToAnswer}
+        </button>
+      )
     );
   if (mine.state === 'REMOVED_BY_ORGANISER')
     return (

@@ -27,6 +27,7 @@ import { publicLink, serverUrl } from '../../api/platform.ts';
 import { blockConfirmations } from '../../slots/people.ts';
 import { postMenuItems } from '../../slots/posts.ts';
 import { reminderItems } from '../../slots/catch-up.ts';
+import { hasRight } from '../../store/permissions.ts';
 
 export type MenuAnchor = ReturnType<typeof menuPosition>;
 
@@ -250,7 +251,7 @@ export function sanctions(conversation: number, user: string | undefined, rights
       name: alone ? strings.restrictMember : strings.restrict,
       act: () => void import('../../chats/groups/moderation.tsx').then((m) => void m.askRestrict(conversation, user)),
     },
-    rights.includes('BAN') && {
+    hasRight(rights, 'BAN') && {
       icon: 'out',
       name: alone ? strings.banMember : strings.ban,
       bad: true,

@@ -27,6 +27,8 @@ import { authorOf } from './post.tsx';
 import type { TribeInfo, Tab } from './tribe.tsx';
 import { strings } from './strings.ts';
 import { usePagedQuery } from '../../store/queries.ts';
+import { usersMay } from '../../store/message-limits.ts';
+import { hasRight } from '../../store/permissions.ts';
 
 interface Props {
   tribe: TribeInfo;
@@ -103,7 +105,8 @@ export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
       { icon: 'hook', name: t.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
       d && muteItem(d, at, back),
       tribe.role !== 'OWNER' && { icon: 'flag', name: strings.reportTribe, act: () => reportTribe(tribe) },
-      tribe.role !== 'OWNER' && { icon: 'out', name: strings.leave, bad: true, act: () => leave(tribe) },
+      tribe.role !== 'OWNER' &&
+        usersMay('change_members') && { icon: 'out', name: strings.leave, bad: true, act: () => leave(tribe) },
     ],
     undefined,
     back,
@@ -152,13 +155,13 @@ function Chats({ tribe, renew }: Props) {
         act: () => confirm(t.dissolveGroup.ask, t.dissolveDescription, t.dissolveGroup.name, remove(g, true)),
       },
     ]);
-  if (!groups.length && !rights.includes('SEND'))
-    return <EmptyState icon="chats" title={t.noChats} description={strings.chatsSay} />;
+  const mayCreate = rights.includes('SEND') && usersMay('create_chats');
+  if (!groups.length && !mayCreate) return <EmptyState icon="chats" title={t.noChats} description={strings.chatsSay} />;
   return (
     <>
       <p class="soft">{strings.chatsSay}</p>
       <ul class="card rows people">
-        {rights.includes('SEND') && (
+        {mayCreate && (
           <li>
             <button class="wide" aria-haspopup="dialog" onClick={create}>
               <i class="avatar add">
@@ -180,7 +183,7 @@ function Chats({ tribe, renew }: Props) {
                   <span class="small soft">{t.members(g.members ?? 0)}</span>
                 </span>
               </a>
-              {!dialog(id) && g.join_rule === 'OPEN' && (
+              {!dialog(id) && g.join_rule === 'OPEN' && usersMay('change_members') && (
                 <button
                   class="button little"
                   onClick={() => void openSoon(enqueue('Groups.Join', { conversation_id: id }).then(() => g))}
@@ -189,7 +192,7 @@ function Chats({ tribe, renew }: Props) {
                   <span class="sr"> {g.name}</span>
                 </button>
               )}
-              {rights.includes('DELETE_MESSAGES') && (
+              {rights.includes('DELETE_MESSAGES') && usersMay('change_members') && (
                 <button
                   class="icon"
                   aria-label={t.whatToDoWith(g.name!)}
@@ -252,7 +255,7 @@ function Settings({ tribe }: Props) {
   return (
     <>
       <Rows>
-        {rights.includes('CHANGE_INFO') && (
+        {hasRight(rights, 'CHANGE_INFO') && (
           <li>
             <button
               class="wide"
@@ -271,38 +274,40 @@ function Settings({ tribe }: Props) {
       </Rows>
       <h3>{strings.yourMembership}</h3>
       <Records tribe={tribe} only={me.value} />
-      <Rows>
-        {role === 'OWNER' ? (
-          <li>
-            <RowLabel name={strings.leave} hint={t.ownerStays} />
-          </li>
-        ) : (
-          <li>
-            <button class="bad" onClick={() => leave(tribe)}>
-              <Icon name="out" />
-              {strings.leave}
-            </button>
-          </li>
-        )}
-        {role === 'OWNER' && !ends_at && (
-          <li>
-            <button
-              class="bad"
-              onClick={() =>
-                confirm(
-                  strings.dissolveAsk,
-                  strings.dissolveDescription,
-                  strings.dissolve,
-                  () => void enqueue('Tribes.Dissolve', { conversation_id }),
-                )
-              }
-            >
-              <Icon name="bin" />
-              {strings.dissolve}
-            </button>
-          </li>
-        )}
-      </Rows>
+      {usersMay('change_members') && (
+        <Rows>
+          {role === 'OWNER' ? (
+            <li>
+              <RowLabel name={strings.leave} hint={t.ownerStays} />
+            </li>
+          ) : (
+            <li>
+              <button class="bad" onClick={() => leave(tribe)}>
+                <Icon name="out" />
+                {strings.leave}
+              </button>
+            </li>
+          )}
+          {role === 'OWNER' && !ends_at && (
+            <li>
+              <button
+                class="bad"
+                onClick={() =>
+                  confirm(
+                    strings.dissolveAsk,
+                    strings.dissolveDescription,
+                    strings.dissolve,
+                    () => void enqueue('Tribes.Dissolve', { conversation_id }),
+                  )
+                }
+              >
+                <Icon name="bin" />
+                {strings.dissolve}
+              </button>
+            </li>
+          )}
+        </Rows>
+      )}
     </>
   );
 }

@@ -25,6 +25,8 @@ import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { strings } from './strings.ts';
 import { tribeSidebars, tribeTabs, wallHeaders, type SectionLink } from './slots.ts';
+import { usersMay } from '../../store/message-limits.ts';
+import { hasRight } from '../../store/permissions.ts';
 
 /** TribeInfo combines a tribe's details with its groups and its pending report and join request counts. */
 export interface TribeInfo extends GetTribeResponse {
@@ -276,7 +278,7 @@ function Header({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void>
       <p class="actions">
         {role ? (
           <>
-            {tribe.rights.includes('INVITE') && (
+            {hasRight(tribe.rights, 'INVITE') && (
               <button
                 class="button little"
                 aria-haspopup="dialog"
@@ -338,7 +340,7 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
     </button>
   );
   if (tribe.banned || tribe.ends_at) return null;
-  if (invited && needsApproval.value === undefined) return <>{decline}</>;
+  if (!usersMay('change_members') || (invited && needsApproval.value === undefined)) return <>{decline}</>;
   if ((invited && !needsApproval.value) || join_rule === 'OPEN')
     return (
       <>
@@ -391,7 +393,7 @@ function StatusNotice({ tribe }: { tribe: TribeInfo }) {
             'warn',
             strings.endsAt(formatFutureTime(ends_at)),
             true,
-            tribe.role === 'OWNER' && (
+            tribe.role === 'OWNER' && usersMay('change_members') && (
               <button class="button little" onClick={() => void enqueue('Tribes.Restore', { conversation_id })}>
                 {strings.restore}
               </button>
@@ -404,7 +406,7 @@ function StatusNotice({ tribe }: { tribe: TribeInfo }) {
           'lock',
           restriction.until ? strings.restrictedUntil(formatFutureTime(restriction.until)) : strings.restricted,
         )}
-      {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', strings.nameLost)}
+      {tribe.name_lost && hasRight(tribe.rights, 'CHANGE_INFO') && note('warn', strings.nameLost)}
       {!tribe.role && tribe.requested && note('clock', strings.requested, false)}
       {tribe.declinedUntil && note('lock', strings.requestDeclined(formatFutureTime(tribe.declinedUntil)), false)}
       {!tribe.role && invited && note('letter', t.invitedBy(nameOf(person(invited.by!))), false)}

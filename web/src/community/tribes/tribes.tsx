@@ -29,6 +29,7 @@ import { offers } from '../../store/features.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
 import { personalLists, streamLinks, streamPanes, type Section } from './slots.ts';
 import { labels } from './labels.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const ownList = (name: keyof typeof strings.lists, icon: IconName): Section => ({
   name,
@@ -101,15 +102,17 @@ export function Home({ at }: { at?: string }) {
     <section class="side" aria-label={labels.tribes}>
       <header class="bar">
         <h1 class="grow">{labels.tribes}</h1>
-        <button
-          class="icon"
-          aria-label={t.createMenu}
-          title={t.createMenu}
-          aria-haspopup="dialog"
-          onClick={openCreateMenu}
-        >
-          <Icon name="plus" />
-        </button>
+        {usersMay('create_chats') && (
+          <button
+            class="icon"
+            aria-label={t.createMenu}
+            title={t.createMenu}
+            aria-haspopup="dialog"
+            onClick={openCreateMenu}
+          >
+            <Icon name="plus" />
+          </button>
+        )}
       </header>
       <div class="scroll">
         <nav class="menu streaming" aria-label={strings.streamsTitle}>
@@ -209,7 +212,7 @@ export function Welcome() {
       </div>
       <h2>{some ? strings.chooseTribe : strings.findPeople}</h2>
       <p class="soft">{strings.whatATribeIs}</p>
-      {offers('tribes') && (
+      {offers('tribes') && usersMay('create_chats') && (
         <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>
           {strings.found}
         </button>

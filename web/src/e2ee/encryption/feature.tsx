@@ -24,6 +24,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { labels } from './labels.ts';
 import { startEncryption } from './start.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const loadChat = () => withStrings(import('./chat.tsx'));
 const loadDetails = () => withStrings(import('./details.tsx'));
@@ -96,6 +97,7 @@ chatMenuItems.former.add((dialog) => ({
 /** canStartSecretChat reports whether to offer a secret chat with a user. */
 const canStartSecretChat = (user?: string): boolean =>
   Boolean(user) &&
+  usersMay('create_chats') &&
   deviceState.value !== 'unavailable' &&
   !isAssistant(user) &&
   !isBot(user) &&

@@ -6,7 +6,7 @@ import { History } from '../../messaging/messages/history.tsx';
 import { closeChat } from '../../route.ts';
 import { chatSearch, openChatSearch } from '../../store/chat-search.ts';
 import type { Dialog } from '../../store/dialog.ts';
-import { openDirect } from '../../store/directs.ts';
+import { mayMessage, openDirect } from '../../store/directs.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { scheduleSync } from '../../store/sync.ts';
 import { titleOf } from '../../store/titles.ts';
@@ -17,6 +17,7 @@ import { confirm } from '../../ui/sheet.tsx';
 import { Lock } from '../../components/lock.tsx';
 import { Notice } from './chat.tsx';
 import { strings } from './strings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const loadSearchBar = () => import('../../messaging/messages/search-bar.tsx');
 
@@ -51,7 +52,7 @@ export function FormerChat({ dialog: d, seq }: { dialog: Dialog; seq?: number })
         <button class="button bad" aria-haspopup="dialog" onClick={() => confirmDeleteFormer(d)}>
           {t.deleteChat}
         </button>
-        {(d.peer || isInvited) && (
+        {(d.peer ? mayMessage(d.peer) : isInvited && usersMay('change_members')) && (
           <button class="button main" onClick={d.peer ? () => void openDirect(d.peer!, 0) : join}>
             {d.peer ? strings.continueChat : strings.joinAgain}
           </button>

@@ -46,6 +46,7 @@ export default {
     field_too_long: '{field} is too long; use at most {limit} characters',
     invalid_user_id: 'this user ID is not valid',
     requirement_not_met: 'your account does not meet a requirement of this server',
+    server_key_only: 'you cannot do this in this app',
     too_many_items: 'too many items; the limit is {limit}',
     tribe_grace_period_required: 'a tribe cannot be deleted immediately',
   },

@@ -18,6 +18,7 @@ import { fromProvider } from './proofs.ts';
 import { showFailure, showStepInSheet } from './step.tsx';
 import { showReclaimStatus, cancelReclaimWith, reclaimAccount, reclaimWith, showPendingReclaim } from './reclaim.ts';
 import { strings } from './strings.ts';
+import { usersMay, limitsKnown } from '../../store/message-limits.ts';
 
 /** The warnings shown since the page loaded. An unanswered warning reappears after a reload. */
 const said = new Set<unknown>();
@@ -64,6 +65,8 @@ export function showAccountPrompts() {
 
 async function askName() {
   location.replace(`#${location.hash.slice(signUpRoute.length) || '/'}`);
+  await limitsKnown;
+  if (!usersMay('change_profiles')) return;
   const saveUsername = async (username?: string) => {
     if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });
     closeSheet();

@@ -10,6 +10,7 @@ import { startPush } from '../../messaging/push/entry.ts';
 import { startSync } from '../../store/sync.ts';
 import { deviceState, isEncryptionAvailable } from '../../store/encryption.ts';
 import { sessionStarts } from '../../slots/shell.ts';
+import { eraseRowsOfLostChats } from '../../store/chat-rows.ts';
 
 const loadFileRules = async () => (await import('../../messaging/files/upload.ts')).fileRules;
 
@@ -18,6 +19,7 @@ export async function startSession() {
   reconnectOnChanges();
   if (inPortal) return startSync();
   startPresence();
+  eraseRowsOfLostChats();
   await Promise.all([startSync({ loadFileRules }), loadFeatures()]);
   restoreDrafts();
   if (!isEncryptionAvailable()) deviceState.value = 'unavailable';

@@ -10,6 +10,7 @@ import { retryDelay } from '../../messaging/files/fetch.ts';
 import { transfer } from '../../messaging/files/upload.ts';
 import { me } from '../../store/state.ts';
 import { fingerprint, mediaOf, toPost, type Contents, type ExportedPost } from './contents.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** The parts in import order. Privacy is first, so that the profile is never shown to the wrong audience. */
 export const parts = ['privacy', 'profile', 'photo', 'posts'] as const;
@@ -67,9 +68,9 @@ export class Importer {
       case 'privacy':
         return privacy.map((rule) => () => this.#command('Privacy.Set', rule));
       case 'profile':
-        return profile ? [() => this.#importProfile(profile)] : [];
+        return profile && usersMay('change_profiles') ? [() => this.#importProfile(profile)] : [];
       case 'photo':
-        return photo ? [() => this.#importPhoto(photo)] : [];
+        return photo && usersMay('change_profiles') ? [() => this.#importPhoto(photo)] : [];
       case 'posts':
         return posts.map((post) => () => this.#importPost(post));
     }

@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected, type KithError } from '../../api/socket.ts';
 import { throttled } from '../../api/throttle.ts';
 import type { ListEncountersResponse, MetPerson } from '@kith/sdk/types';
-import { openDirect } from '../../store/directs.ts';
+import { mayMessage, openDirect } from '../../store/directs.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
@@ -21,6 +21,7 @@ import { openPerson } from '../../slots/people.ts';
 import { askAge, hasAge } from './ask-age.tsx';
 import { partOfDay } from './part-of-day.ts';
 import { strings } from './strings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** The consent version that the on-screen text describes. */
 const version = 1;
@@ -94,15 +95,17 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
         </span>
       </button>
       {/* A single button handles all three states, so it keeps focus when the state changes. */}
-      <button
-        class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
-        aria-disabled={waved && !both}
-        title={waved && !both ? strings.wavedDescription : undefined}
-        onClick={act}
-      >
-        {both ? strings.write : waved ? strings.waved : strings.wave}
-        <span class="sr"> {name}</span>
-      </button>
+      {(both ? mayMessage(user_id) : usersMay('create_chats')) && (
+        <button
+          class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
+          aria-disabled={waved && !both}
+          title={waved && !both ? strings.wavedDescription : undefined}
+          onClick={act}
+        >
+          {both ? strings.write : waved ? strings.waved : strings.wave}
+          <span class="sr"> {name}</span>
+        </button>
+      )}
       <button class="icon" aria-label={strings.forget(name)} aria-haspopup="dialog" onClick={forget}>
         <Icon name="x" small />
       </button>

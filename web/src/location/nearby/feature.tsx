@@ -12,6 +12,7 @@ import { nearby, nearbyEnabled, reporting } from '../../store/nearby.ts';
 import { isAdmin } from '../../store/permissions.ts';
 import { Lazy } from '../../ui/lazy.tsx';
 import { labels } from './labels.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 tabs.add(
   (currentTab) =>
@@ -42,7 +43,7 @@ screens.add(
 
 groupAccessRows.add((dialog, group) => {
   const conversation = dialog.conversation_id!;
-  const admin = isAdmin(dialog);
+  const admin = isAdmin(dialog) && usersMay('change_members');
   const joinable = group.join_rule === 'OPEN';
   return (
     !isEncrypted(conversation) &&

@@ -11,6 +11,7 @@ import { t } from '../../i18n/index.ts';
 import { parseTags } from './tags.ts';
 import { strings } from './strings.ts';
 import { submitDraft, useDraft } from '../../components/form-drafts.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** `version` is the consent version that this screen's text describes. */
 const consent = { purpose: 'interests', version: 1 };
@@ -36,7 +37,7 @@ export const isMatching = () => Boolean(interests.value?.tags?.length && !intere
 export const offersInterests = () => !interests.value?.off;
 
 export function Interests() {
-  if (!offersInterests()) return null;
+  if (!offersInterests() || (!usersMay('change_profiles') && !interests.value?.tags)) return null;
   const { tags, paused } = interests.value ?? {};
   return (
     <p class="nearby-list">

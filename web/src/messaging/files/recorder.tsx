@@ -49,7 +49,8 @@ function finish(conversation: number) {
   return recording?.finish();
 }
 
-async function discard(conversation: number, { duration, levels }: UnsentRecording) {
+/** discardRecording deletes a chat's recording, and offers to undo that. */
+export async function discardRecording(conversation: number, { duration, levels }: UnsentRecording) {
   const sound = await finish(conversation);
   if (!sound?.size || duration.value < minDuration) return;
   const audio = { sound, duration: duration.value, levels };
@@ -63,7 +64,8 @@ beforeErase.add(async () => {
   for (const [conversation] of recordingIn.all()) void finish(conversation);
 });
 
-async function send(conversation: number, { duration, levels }: UnsentRecording) {
+/** sendRecording queues a chat's recording. If the outbox is full, the recording stays in the chat. */
+export async function sendRecording(conversation: number, { duration, levels }: UnsentRecording) {
   if (!checkOutboxRoom()) return;
   const sound = await finish(conversation);
   if (!sound?.size || duration.value < minDuration) return;
@@ -93,10 +95,10 @@ export function Recorder({ conversation, recording }: { conversation: number; re
       onKeyDown={(e) => {
         if (e.key !== 'Escape' || paused) return; // During a pause, Escape leaves the chat and keeps the recording.
         e.preventDefault();
-        void discard(conversation, recording);
+        void discardRecording(conversation, recording);
       }}
     >
-      <Control icon="bin" name={strings.discardRecording} act={() => void discard(conversation, recording)} />
+      <Control icon="bin" name={strings.discardRecording} act={() => void discardRecording(conversation, recording)} />
       {paused ? <Preview recording={recording} /> : <Progress recording={recording} />}
       {recording.resume && recording.duration.peek() < maxDuration && (
         <Control
@@ -110,7 +112,7 @@ export function Recorder({ conversation, recording }: { conversation: number; re
         type="button"
         class="icon send"
         aria-label={strings.sendRecording}
-        onClick={() => void send(conversation, recording)}
+        onClick={() => void sendRecording(conversation, recording)}
       >
         <Icon name="send" />
       </button>

@@ -16,16 +16,23 @@ import { Lazy } from '../../ui/lazy.tsx';
 import { ImportClaims } from './claims.tsx';
 import { loadImportedAuthors, loadImportSheet, openImportedAuthor } from './entry.ts';
 import { labels } from './labels.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** isClaimable reports whether a message has an imported author whom the user could claim. Threads list no authors. */
 const isClaimable = (d: Dialog, { by, body }: Message): boolean =>
-  !by && Boolean(body.imported?.author) && d.info?.type === 'GROUP' && !d.visitor && !isThread(d);
+  !by &&
+  Boolean(body.imported?.author) &&
+  d.info?.type === 'GROUP' &&
+  !d.visitor &&
+  !isThread(d) &&
+  usersMay('change_profiles');
 
 const openImport = async (): Promise<void> => (await loadImportSheet()).openImport();
 
 createItems.add(
   () =>
-    offers('user_imports') && {
+    offers('user_imports') &&
+    usersMay('change_profiles') && {
       icon: 'take',
       name: labels.importChat,
       hint: labels.importSummary,
@@ -39,6 +46,7 @@ chatBars.add(
   ({ conversation_id: conversation = 0, info }) =>
     info?.type === 'GROUP' &&
     info.role === 'OWNER' &&
+    usersMay('change_profiles') &&
     !isEncrypted(conversation) && <ImportClaims key={conversation} conversation={conversation} />,
 );
 

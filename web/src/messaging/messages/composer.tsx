@@ -42,7 +42,7 @@ import { useSlowMode } from './slow-mode.ts';
 import { useStoredEdit } from './stored-edit.ts';
 import { stillEditable } from '../../store/message-limits.ts';
 import { isPoll } from './polls.ts';
-import { isThread } from '../../store/threads.ts';
+import { showsTyping, isThread } from '../../store/threads.ts';
 import { fetchMessage } from '../../store/fetch-message.ts';
 import { composerButtons, composerPanels } from '../../slots/chat.ts';
 import { useFileDrop, useRestoredFiles } from '../files/pick.ts';
@@ -201,7 +201,7 @@ export function Composer({ dialog: d, asks, root }: Props) {
   const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation));
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
     fill(conversation, applyInput(written, value, selectionStart));
-    if (value && !edits) kith.sendTyping(conversation);
+    if (value && !edits && showsTyping(conversation)) kith.sendTyping(conversation);
   };
   const stop = () => {
     if (edits) editing(conversation).value = undefined;

@@ -11,7 +11,7 @@ import { archived, chats, log } from '../../store/state.ts';
 import { closeSheet, Sheet } from '../../ui/sheet.tsx';
 import { navigate, toChat } from '../../route.ts';
 import { t } from '../../i18n/index.ts';
-import { may, maySend } from '../../store/permissions.ts';
+import { may } from '../../store/permissions.ts';
 import { ChatChecklist } from '../../components/chat-checklist.tsx';
 import { asText } from '../../components/text/entities.ts';
 import { parseMarkdown } from '../../components/text/markdown.ts';
@@ -20,6 +20,7 @@ import { downloadCopies, sendCopies } from './forward-copy.ts';
 import { openSavedChat, savedDialog, withSavedChat } from './saved.ts';
 import { clearSelection } from './selection.ts';
 import { clearDraft, useDraft } from '../../components/form-drafts.ts';
+import { acceptsForward } from './forward-rights.ts';
 
 /** targets returns the chats that the user can send the messages to, with saved messages first. */
 const targets = (withEncrypted: boolean, messages: readonly Message[] = []): Dialog[] => [
@@ -27,7 +28,7 @@ const targets = (withEncrypted: boolean, messages: readonly Message[] = []): Dia
   ...[...chats.value, ...archived.value].filter(
     (d) =>
       may(d, 'send') &&
-      messages.every((m) => maySend(d, m.body.content)) &&
+      messages.every((m) => acceptsForward(d, m.body.content)) &&
       !isSaved(d) &&
       (withEncrypted || !isEncrypted(d.conversation_id)),
   ),
@@ -36,6 +37,7 @@ const targets = (withEncrypted: boolean, messages: readonly Message[] = []): Dia
 export function Forward({ conversation, messages }: { conversation: number; messages: readonly Message[] }) {
   const form = `forward ${conversation} ${messages[0]?.seq}`;
   const comment = useDraft(form, 'comment', '', false, (text) => (isEncrypted(conversation) ? '' : text));
+  const chosen = useDraft<readonly number[]>(form, 'chats', []);
   const busy = useSignal(false);
   const problem = useSignal('');
   const closed = useRef(false);
@@ -78,6 +80,7 @@ export function Forward({ conversation, messages }: { conversation: number; mess
     <Sheet title={t.forwardTo(messages.length)}>
       <ChatChecklist
         among={targets(mayCopy, messages)}
+        chosen={chosen}
         action={(ids) => (busy.value ? t.loading : losesEncryption(ids) ? t.forwardUnencrypted : t.forward)}
         done={(ids) => void submit(ids)}
         below={(ids) => (

@@ -10,7 +10,7 @@ import { countsAsMention, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { lastError } from '../../store/outbox.ts';
 import { perConversation } from '../../store/per-conversation.ts';
-import { log, me } from '../../store/state.ts';
+import { person, log, me } from '../../store/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 
 /** A scan reads at most 10,000 messages, which is also where the server stops counting. */
@@ -70,7 +70,11 @@ async function scan(d: Dialog, isDone: () => boolean) {
     const page = fromPage(await call('Messages.History', { conversation_id, after, limit: pageSize }));
     const { seqs, through } = state.value; // Another scan may have advanced it.
     const found = messagesOf(page).filter(
-      (m) => m.seq > through && m.by !== me.value && countsAsMention(m.body, me.value, d.info?.type === 'GROUP'),
+      (m) =>
+        m.seq > through &&
+        m.by !== me.value &&
+        countsAsMention(m.body, me.value, d.info?.type === 'GROUP') &&
+        !person(m.by ?? '').blocked,
     );
     state.value = { seqs: [...seqs, ...found.map((m) => m.seq)], through: Math.max(through, lastSeq(page) ?? after) };
     if (!page.after) return;

@@ -73,7 +73,6 @@ const pace = 500;
 
 onEvent((event) => {
   const { conversation } = event;
-  if (event.type === 'DialogLeft') void save(storedPrefix + event.body.conversation_id, undefined);
   if (event.type === 'Connected')
     for (const [id, existing] of polls.all()) void ask(id, [...existing.value.keys()].slice(-max)).catch(() => {});
   if (

@@ -11,6 +11,7 @@ import { enqueue } from '../../store/outbox.ts';
 import { scheduleSync } from '../../store/sync.ts';
 import { pageOf } from '../../store/follows.ts';
 import { strings } from './strings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 export function FollowButton({ id }: { id: string }) {
   const page = pageOf(id);
@@ -42,9 +43,11 @@ export function FollowButton({ id }: { id: string }) {
           <Icon name="megaphone" />
           {strings.youFollow}
         </button>
-        <button class="button little" onClick={end}>
-          {strings.unfollow}
-        </button>
+        {usersMay('change_members') && (
+          <button class="button little" onClick={end}>
+            {strings.unfollow}
+          </button>
+        )}
       </li>
     );
   }
@@ -56,6 +59,7 @@ export function FollowButton({ id }: { id: string }) {
       </a>
     </li>
   );
+  if (!usersMay('create_chats') || !usersMay('change_members')) return posts;
   if (requested.value)
     return (
       <>

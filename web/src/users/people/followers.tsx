@@ -17,6 +17,7 @@ import { openPerson } from '../../slots/people.ts';
 import { strings } from './strings.ts';
 import { usePagedQuery } from '../../store/queries.ts';
 import { VirtualRows, type RowProps } from '../../ui/virtual-rows.tsx';
+import { usersMay } from '../../store/message-limits.ts';
 
 type ListKind = 'Followers' | 'Followed';
 
@@ -78,7 +79,7 @@ const listing = (user_id: string, which: ListKind) => () => {
           <VirtualRows items={shown} keyOf={(id) => id}>
             {(id, row) => (
               <PersonRow row={row} id={id}>
-                {own && which === 'Followers' && (
+                {own && which === 'Followers' && usersMay('change_members') && (
                   <button class="button little" onClick={() => remove(id)}>
                     {strings.removeFollower}
                     <span class="sr"> {nameOf(person(id))}</span>
@@ -112,17 +113,19 @@ export const FollowRequests = () => (
     <ul class="rows people scroll" onKeyDown={moveFocus}>
       {followRequests.value.map(({ user_id = '' }) => (
         <PersonRow key={user_id} id={user_id}>
-          <button
-            class="button little main"
-            onClick={() =>
-              void followRequests.mutate('Pages.Accept', { user_id }).then(
-                () => recordAccepted(user_id),
-                () => {},
-              )
-            }
-          >
-            {strings.accept}
-          </button>
+          {usersMay('change_members') && (
+            <button
+              class="button little main"
+              onClick={() =>
+                void followRequests.mutate('Pages.Accept', { user_id }).then(
+                  () => recordAccepted(user_id),
+                  () => {},
+                )
+              }
+            >
+              {strings.accept}
+            </button>
+          )}
           <button
             class="button little"
             onClick={() => void followRequests.mutate('Pages.Decline', { user_id }).catch(() => {})}

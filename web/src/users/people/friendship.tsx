@@ -12,6 +12,7 @@ import { pendingFriends } from '../../store/pending-friends.ts';
 import { Tags } from './tags.tsx';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 const openAsking = async (id: string) => openSheet((await import('./friend-request.tsx')).friendRequestSheet(id));
 
@@ -33,7 +34,7 @@ export function Friendship({ id }: { id: string }) {
   if (request?.sent)
     return <FriendshipStatus description={strings.youAsked} act={strings.takeBack} perform={() => withdraw(id)} />;
   if (request) return <IncomingRequest request={request} name={name} />;
-  if (!offers('friends')) return null;
+  if (!offers('friends') || !usersMay('create_chats')) return null;
   return (
     <li>
       <button class="wide" onClick={() => void openAsking(id)}>

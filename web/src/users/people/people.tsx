@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
-import { directWith, openDirect } from '../../store/directs.ts';
+import { mayMessage, directWith, openDirect } from '../../store/directs.ts';
 import { acquaintances, commonGroups, loadAcquaintances } from '../../store/acquaintances.ts';
 import { CommonGroups } from '../../chats/groups/common-groups.tsx';
 import { peoplePickerSheet } from '../../components/people-picker.tsx';
@@ -34,6 +34,7 @@ import { PersonActions } from './actions.tsx';
 import { strings } from './strings.ts';
 import { offers } from '../../store/features.ts';
 import { VirtualRows } from '../../ui/virtual-rows.tsx';
+import { usersMay } from '../../store/message-limits.ts';
 
 const kinds = {
   all: () => true,
@@ -309,13 +310,13 @@ function PersonDetails({ id }: { id: string }) {
           <aside class="preview-pane">
             <div class="card">
               <ProfileHeader person={p}>
-                {own && (
+                {own && usersMay('change_profiles') && (
                   <a class="button" href={toSettings('profile')}>
                     <Icon name="write" small />
                     {t.changeProfile}
                   </a>
                 )}
-                {!own && !p.gone && (
+                {!own && !p.gone && mayMessage(id) && (
                   <button
                     class="button main"
                     disabled={!direct && !connected.value}

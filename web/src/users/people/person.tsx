@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { connected } from '../../api/socket.ts';
-import { directWith, openDirect } from '../../store/directs.ts';
+import { mayMessage, directWith, openDirect } from '../../store/directs.ts';
 import { Avatar, PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { UserBadge, type BadgeKind } from '../../ui/badge.tsx';
@@ -16,6 +16,7 @@ import { isBot } from '../../store/dialog.ts';
 import { t } from '../../i18n/index.ts';
 import { genderOf } from '../../i18n/gender.ts';
 import { usePresence, presenceLabel } from '../../store/presence.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 export function Person({ id }: { id: string }) {
   const p = person(id);
@@ -29,21 +30,25 @@ export function Person({ id }: { id: string }) {
     <Sheet title={t.profile}>
       <div class="scroll">
         <ProfileHeader person={p}>
-          {p.gone ? null : id === me.value ? (
-            <button class="button" onClick={leave(() => navigate(toSettings('profile')))}>
-              <Icon name="write" small />
-              {t.changeProfile}
-            </button>
-          ) : (
-            <button
-              class="button main"
-              disabled={!direct && !connected.value}
-              onClick={leave(() => void openDirect(id))}
-            >
-              <Icon name="chats" small />
-              {p.assistant ? t.ask : direct || p.may_write || isBot(id) ? t.message : strings.sendMessageRequest}
-            </button>
-          )}
+          {p.gone
+            ? null
+            : id === me.value
+              ? usersMay('change_profiles') && (
+                  <button class="button" onClick={leave(() => navigate(toSettings('profile')))}>
+                    <Icon name="write" small />
+                    {t.changeProfile}
+                  </button>
+                )
+              : mayMessage(id) && (
+                  <button
+                    class="button main"
+                    disabled={!direct && !connected.value}
+                    onClick={leave(() => void openDirect(id))}
+                  >
+                    <Icon name="chats" small />
+                    {p.assistant ? t.ask : direct || p.may_write || isBot(id) ? t.message : strings.sendMessageRequest}
+                  </button>
+                )}
         </ProfileHeader>
         {id !== me.value && !p.gone && (
           <ul class="rows person-actions">

@@ -24,6 +24,9 @@ import { ownCredentials } from '../../store/credentials.ts';
 import { offers } from '../../store/features.ts';
 import { Icon } from '../../ui/icons.tsx';
 import './profiles.css';
+import { ProfileHeader } from '../people/person.tsx';
+import { strings } from '../people/strings.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);
@@ -34,7 +37,28 @@ async function setStatus(status: string) {
   });
 }
 
-export function Profile() {
+export const Profile = () => (
+  <>
+    {usersMay('change_profiles') ? <ProfileForm /> : <ManagedProfile />}
+    {usersMay('create_chats') && (
+      <Rows>
+        <ShareLinkRow />
+      </Rows>
+    )}
+    {hasOwnPage() && <OwnPage />}
+  </>
+);
+
+/** ManagedProfile shows a profile that only the app's backend can change. */
+const ManagedProfile = () => (
+  <div class="card">
+    <ProfileHeader person={person(me.value)}>
+      <p class="small soft">{strings.managedProfile}</p>
+    </ProfileHeader>
+  </div>
+);
+
+function ProfileForm() {
   const p = person(me.value);
   const { credentials = [] } = ownCredentials.value; // Without any, the user's token may have a number.
   const lacksNumber = credentials.length > 0 && !credentials.some(({ method }) => method === 'PHONE');
@@ -90,10 +114,6 @@ export function Profile() {
       </Rows>
       <h2>{t.username}</h2>
       <Username />
-      <Rows>
-        <ShareLinkRow />
-      </Rows>
-      {hasOwnPage() && <OwnPage />}
     </>
   );
 }

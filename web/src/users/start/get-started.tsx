@@ -13,6 +13,7 @@ import { ShareLinkRow } from './share-link.tsx';
 import './start.css';
 import { strings } from './strings.ts';
 import { discoveryEnabled, offers } from '../../store/features.ts';
+import { usersMay } from '../../store/message-limits.ts';
 
 /** The other message requests are in their folder. */
 const maxRequests = 3;
@@ -33,7 +34,7 @@ export function GetStarted() {
         <div class="empty-state">
           <Icon name="chats" />
           <h2>{t.noChats}</h2>
-          <p class="small soft">{strings.getStarted}</p>
+          {usersMay('create_chats') && <p class="small soft">{strings.getStarted}</p>}
         </div>
       )}
       <ul class="rows">
@@ -45,14 +46,18 @@ export function GetStarted() {
             act={() => navigate(toSettings('security'))}
           />
         )}
-        <ActionRow icon="search" name={strings.findPerson} hint={strings.findPersonHint} act={openNewChat} />
-        <ShareLinkRow />
-        <ActionRow
-          icon="people"
-          name={strings.createGroup}
-          hint={strings.createGroupHint}
-          act={async () => (await import('../../chats/groups/new.tsx')).openNewGroup()}
-        />
+        {usersMay('create_chats') && (
+          <>
+            <ActionRow icon="search" name={strings.findPerson} hint={strings.findPersonHint} act={openNewChat} />
+            <ShareLinkRow />
+            <ActionRow
+              icon="people"
+              name={strings.createGroup}
+              hint={strings.createGroupHint}
+              act={async () => (await import('../../chats/groups/new.tsx')).openNewGroup()}
+            />
+          </>
+        )}
         {offers('public_chats') && (
           <ActionRow
             icon="globe"

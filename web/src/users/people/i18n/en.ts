@@ -3,6 +3,7 @@ import { appName } from '../../../store/branding.ts';
 
 export const en = {
   atOnce: 'Changes take effect immediately.',
+  managedProfile: 'Your profile is managed by this service, and cannot be changed here.',
   whoCanSee: 'Who can see',
   whoCanReach: 'Who can contact you',
   directOnly: 'Your contacts, and anyone you have a private chat with',

@@ -5,6 +5,7 @@ import type { Strings } from './en.ts';
 
 export const ru: Strings = {
   atOnce: 'Изменения вступают в силу сразу.',
+  managedProfile: 'Вашим профилем управляет сервис, и здесь его изменить нельзя.',
   whoCanSee: 'Кто видит',
   whoCanReach: 'Кто может с вами связаться',
   directOnly: 'Те, с кем у вас есть личный чат',

@@ -4,6 +4,7 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   atOnce: '更改立即生效。',
+  managedProfile: '你的个人资料由本服务管理，无法在此修改。',
   whoCanSee: '谁可以看到',
   whoCanReach: '谁可以联系你',
   directOnly: '与你私聊过的人',

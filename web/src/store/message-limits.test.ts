@@ -1,0 +1,32 @@
+import type { MessageLimitsResponse } from '@kith/sdk/types';
+import { expect, test, vi } from 'vitest';
+import type { Dialog } from './dialog.ts';
+
+let reply: MessageLimitsResponse = {};
+const listeners: ((event: object) => void)[] = [];
+vi.doMock('../api/socket.ts', () => ({ call: async () => reply }));
+vi.doMock('./sync.ts', () => ({ onEvent: (listen: () => void) => listeners.push(listen) }));
+const { usersMay } = await import('./message-limits.ts');
+const { hasRight, may } = await import('./permissions.ts');
+
+const owned: Dialog = { conversation_id: 1, info: { type: 'GROUP', role: 'OWNER' } };
+
+test.each<[MessageLimitsResponse, string[]]>([
+  [{ cannot_create_chats: true }, ['create']],
+  [{ cannot_change_members: true }, ['invite', 'ban']],
+  [{ cannot_change_profiles: true }, ['edit']],
+  [{}, []],
+])('with the limits %j, even an owner is not offered %j', async (limits, want) => {
+  reply = limits;
+  for (const listen of listeners) listen({ type: 'Connected' });
+  const offered = () => ({
+    create: usersMay('create_chats'),
+    invite: may(owned, 'invite'),
+    ban: hasRight(['BAN'], 'BAN'),
+    edit: may(owned, 'change_info'),
+    send: may(owned, 'send'),
+    restrict: hasRight(['RESTRICT'], 'RESTRICT'),
+  });
+  const hidden = () => Object.entries(offered()).flatMap(([action, isOffered]) => (isOffered ? [] : action));
+  await vi.waitFor(() => expect(hidden()).toEqual(want));
+});
