@@ -19,7 +19,9 @@ browserTest('embedded: even an owner is not offered what only the backend may do
   await page.getByRole('button', { name: 'Delete group' }).waitFor();
 
   fixture.server.settings = keys.map((key) => `tenants.demo.policy.${key}=false`);
+  ann.link.cut();
   await fixture.server.killAndRestart();
+  ann.link.restore();
   await until([], offered);
   await page.getByRole('button', { name: /^Bob/ }).click();
   const profile = page.getByRole('dialog');

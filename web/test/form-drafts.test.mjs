@@ -377,3 +377,21 @@ browserTest(
     );
   },
 );
+
+browserTest('form drafts: they and the stored polls end with a chat that was lost while offline', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.group('Paddlers', bob, ann);
+  await bob.call('Polls.Create', { conversation_id, request_id: 'poll', question: 'When?', options: ['Six', 'Nine'] });
+  await bob.says(conversation_id, 'High tide at six');
+  await ann.opens('Paddlers');
+  await ann.chooses('Forward', 'High tide at six');
+  await ann.page.getByLabel('Add a comment').fill('Be on time');
+  const stored = async () => (await ann.storedData()).match(/Be on time|"voters"|"votes"/g)?.length ?? 0;
+  await until(true, async () => (await stored()) >= 2);
+  await ann.page.keyboard.press('Escape');
+
+  ann.link.cut();
+  await bob.call('Groups.Remove', { conversation_id, user_id: ann.id });
+  ann.link.restore();
+  await until(0, stored);
+});

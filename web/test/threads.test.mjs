@@ -74,7 +74,7 @@ browserTest('a thread has its own replies and unread count, and keeps a draft wh
   await ann.row('Club').click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'Mark as read' }).click();
   await until('Kith', () => ann.page.title());
-  await ann.log.getByRole('link', { name: /4 replies$/ }).waitFor();
+  await ann.log.getByRole('link', { name: /^4 replies/ }).waitFor();
   await ann.page.keyboard.press('Control+f');
   await ann.page.getByRole('search').getByRole('searchbox', { name: 'Search in this chat' }).fill('windy');
   await thread.sees('Too windy');

@@ -117,6 +117,7 @@ export const en = {
   messages: 'Messages',
   replies: 'Replies',
   noReplies: 'No replies yet',
+  hasDraft: 'Draft',
   replyFailed: 'Reply not sent',
   replyNotSent: 'A reply in a thread was not sent',
   threadDraft: 'You have a draft in a thread',

@@ -119,6 +119,7 @@ export const ru: Text = {
   messages: 'Сообщения',
   replies: 'Ответы',
   noReplies: 'Ответов пока нет',
+  hasDraft: 'Черновик',
   replyFailed: 'Ответ не отправлен',
   replyNotSent: 'Ответ в обсуждении не отправлен',
   threadDraft: 'У вас есть черновик в обсуждении',

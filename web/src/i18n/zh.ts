@@ -112,6 +112,7 @@ export const zh: Text = {
   messages: '消息',
   replies: '回复',
   noReplies: '还没有回复',
+  hasDraft: '草稿',
   replyFailed: '回复未发送',
   replyNotSent: '话题中有一条回复未发送',
   threadDraft: '话题中有一条草稿',

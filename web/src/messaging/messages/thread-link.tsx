@@ -41,15 +41,15 @@ export function ThreadLink({ dialog: d, seq }: { dialog: Dialog; seq: number }) 
   const { thread_id = 0, unread, following, ...item } = threads.of(chat).get(seq) ?? {};
   const replies = item.replies ?? localCounts(chat).value.get(seq) ?? 0;
   const hasFailed = Boolean(thread_id) && pending('Messages.Send', thread_id).some((s) => s.error);
-  const note = hasFailed ? t.replyFailed : threadDraft(chat, seq)?.text && t.draft;
+  const note = hasFailed ? t.replyFailed : threadDraft(chat, seq)?.text && t.hasDraft;
   if (!replies && !note && !(hasPosts(d) && canStartThread(d))) return null;
   const counted = hasPosts(d) ? t.commentCount(replies) : t.replyCount(replies);
   const start = hasPosts(d) ? t.leaveComment : t.replyInThread;
   return (
     <a class="thread-link" tabIndex={-1} href={toThread(chat, seq)}>
       <Icon name="thread" small />
-      {note && <span class="unsent">{note}</span>}
       {!hasFailed && (replies ? counted : start)}
+      {note && <span class="unsent">{note}</span>}
       <ThreadBadge unread={unread} following={following} />
     </a>
   );

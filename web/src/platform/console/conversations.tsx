@@ -58,7 +58,7 @@ export function Conversations() {
               columns={[
                 ['ID', (c) => <ConversationLink id={c.id} />],
                 ['Type', (c) => c.type],
-                ['Name', (c) => <bdi>{c.name}</bdi>, 'long'],
+                ['Name', (c) => c.name && <bdi>{c.name}</bdi>, 'long'],
                 ['Members', (c) => formatNumber(c.size), 'num'],
                 ['Messages', (c) => formatNumber(c.messages), 'num'],
                 ['Last activity', (c) => formatDateTime(c.active), 'num'],

@@ -76,7 +76,7 @@ export function FormDialog({ title, button, destructive, draft, submit, close, c
 }
 
 export const Field = ({ label, children }: { label: string; children: ComponentChildren }) => (
-  <label class="labeled">
+  <label class="form-field">
     <span class="small soft">{label}</span>
     <span class="field">{children}</span>
   </label>

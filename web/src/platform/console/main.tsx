@@ -85,7 +85,7 @@ function Console() {
 function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
   const { server, notices, dead_letters, at: now } = report.value;
   useEffect(() => {
-    document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
+    document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [at]);
   const offered = (p: NavItem) => p.All !== Mailbox || server.mailbox;
   const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };

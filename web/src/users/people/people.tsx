@@ -138,7 +138,7 @@ function List({ who }: { who: string }) {
             }}
           />
         )}
-        {offers('phone_numbers') && (
+        {offers('phone_numbers') && usersMay('create_chats') && (
           <button
             class="icon"
             aria-label={strings.addressBook}

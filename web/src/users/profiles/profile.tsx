@@ -51,7 +51,7 @@ export const Profile = () => (
 
 /** ManagedProfile shows a profile that only the app's backend can change. */
 const ManagedProfile = () => (
-  <div class="card">
+  <div class="card below">
     <ProfileHeader person={person(me.value)}>
       <p class="small soft">{strings.managedProfile}</p>
     </ProfileHeader>

@@ -21,7 +21,8 @@ export const en = {
     gainedAccess: (users: string, _plural: boolean) => `${users} can read new messages`,
     lostAccess: (users: string, _plural: boolean) => `${users} can no longer read new messages`,
     left: (users: string, _plural: boolean) => `${users} left`,
-    added: (by: string, users: string, _plural: boolean) => `${by || 'Someone'} added ${users}`,
+    added: (by: string, users: string, _plural: boolean) =>
+      by ? `${by} added ${users}` : `Added to the chat: ${users}`,
     removed: (by: string, users: string, _plural: boolean) => `${by || 'An admin'} removed ${users}`,
     renamed: (by: string, name: string, _plural: boolean) =>
       by ? `${by} changed the name to “${name}”` : `Name changed to “${name}”`,
