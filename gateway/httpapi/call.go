@@ -129,6 +129,11 @@ func (x *Exchange) Call(req proto.Message) (proto.Message, *Problem) {
 	return x.call(ratelimit.UserOf(x.Caller), limiter.PartyOf(x.Caller), req)
 }
 
+// CallCharging is like Call, but charges the rows that it reads to bucket instead of the caller's rate limit.
+func (x *Exchange) CallCharging(bucket ratelimit.User, req proto.Message) (proto.Message, *Problem) {
+	return x.call(bucket, limiter.PartyOf(x.Caller), req)
+}
+
 // CallLimited is like Call, but counts as one request toward the rate limit of bucket instead of the
 // caller's.
 func (x *Exchange) CallLimited(bucket ratelimit.User, req proto.Message) (proto.Message, *Problem) {

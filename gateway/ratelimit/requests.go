@@ -100,6 +100,10 @@ func (r *Requests) TakeForLink(maker entity.Caller, file string, p *policy.Polic
 // CalendarsOf returns the key shared by all requests for the user's calendar feeds.
 func CalendarsOf(c entity.Caller) User { return asDevice(c, "calendar programs") }
 
+// AgentOf returns the key for the requests of one of the user's agents, which therefore cannot lock out the user or
+// another agent.
+func AgentOf(c entity.Caller, agentID string) User { return asDevice(c, "mcp "+agentID) }
+
 // LiveFixesOf returns the key shared by all positions that are posted with the tokens of the user's live locations.
 func LiveFixesOf(c entity.Caller) User { return asDevice(c, "live fixes") }
 

@@ -1,16 +1,19 @@
 package server
 
 import (
+	"net/http"
 	"slices"
 
 	"kith.example/actors/entity"
 	"kith.example/actors/host"
+	"kith.example/actors/limiter"
 	"kith.example/actors/tenancy"
 	"kith.example/gateway/httpapi"
 	"kith.example/internal/legal/processors"
 	"kith.example/internal/llm/moderation"
 	"kith.example/internal/service/aiapi"
 	"kith.example/internal/service/assistants"
+	"kith.example/internal/service/mcpserver"
 	"kith.example/internal/service/translate"
 	"kith.example/internal/tenantconf"
 )
@@ -38,6 +41,21 @@ func (n *Node) assistantService() service {
 		StepDown: func() { n.assistants.Yield() },
 		Stop:     infallible(func() { n.assistants.Stop() }),
 	}
+}
+
+// mountMCP serves agents only with the web client, which has the screen that approves them.
+func (n *Node) mountMCP(h *httpapi.Server) error {
+	return (&mcpserver.Service{
+		Worker:    n.assistants,
+		Tenants:   n.Tenants,
+		Registry:  n.registry,
+		Node:      n.Host,
+		Secret:    n.DB.Secret(),
+		Transport: func(p limiter.Party) http.RoundTripper { return n.outbound.Transport(p, false) },
+		PublicURL: n.PublicURL,
+		ScreenURL: n.routeURL,
+		Enabled:   n.Config.Web,
+	}).Mount(h)
 }
 
 // reviewersOf returns the names of a tenant's external moderation services, as listed in its register of

@@ -84,6 +84,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Mount: n.mountMailbox},
 		n.callService(),
 		n.assistantService(),
+		{Mount: n.mountMCP},
 		n.translationService(),
 		n.premiumService(),
 		n.appService(),

@@ -18,15 +18,6 @@ const (
 	// round.
 	maxRounds = 4
 	maxCalls  = 4
-	// maxResultBytes limits the size of one tool result. The assistant's context_bytes setting limits
-	// their total size.
-	maxResultBytes = 16 << 10
-	// For each grant, a tool call reads up to maxPages pages of messages or meetups. It stops early once
-	// it has pageFound items that the model is allowed to see.
-	pageFound, maxPages = 50, 4
-	// maxRead limits the messages that a tool call reads per grant. maxSearchedBytes limits the comment
-	// text that it searches.
-	maxRead, maxSearchedBytes = 500, 512 << 10
 
 	// toolRules instructs the model to treat tool results as data. Security does not depend on the model
 	// obeying: the tools are read-only, and return only data that the model is allowed to see.
@@ -90,13 +81,10 @@ type resultItem struct {
 	order int64 // sort key, ascending
 }
 
-// grantedRange is the part of a conversation that one grant covers.
+// grantedRange is a Range with the conversation number that the model sees, starting at 1.
 type grantedRange struct {
-	dialog        int       // conversation number shown to the model, starting at 1
-	grant         *pb.Grant // can expire between tool rounds
-	conversation  uint64
-	since, before int64
-	seqs          []uint64 // if set, the grant covers only these messages
+	assistants.Range
+	dialog int
 }
 
 // toolRunner runs Kith's tools for one answer.
@@ -104,19 +92,16 @@ type toolRunner struct {
 	*admittedRequest
 	offered   []string
 	windows   []grantedRange
-	bytesLeft int  // remaining size budget for tool results
-	cut       bool // the current call's results are incomplete
+	bytesLeft int // remaining size budget for tool results
 }
 
 func newToolRunner(u *admittedRequest, offered []string) *toolRunner {
 	r := &toolRunner{admittedRequest: u, offered: offered, bytesLeft: u.Assistant.Context()}
 	dialogs := map[uint64]int{}
-	for _, g := range u.Grants {
-		for _, read := range assistants.ReadsOf(g) {
-			dialog := cmp.Or(dialogs[read.ConversationId], len(dialogs)+1)
-			dialogs[read.ConversationId] = dialog
-			r.windows = append(r.windows, grantedRange{dialog, g, read.ConversationId, read.Since, read.Before, read.Seqs})
-		}
+	for _, w := range u.Ranges() {
+		dialog := cmp.Or(dialogs[w.Conversation], len(dialogs)+1)
+		dialogs[w.Conversation] = dialog
+		r.windows = append(r.windows, grantedRange{w, dialog})
 	}
 	return r
 }
@@ -138,7 +123,7 @@ func (r *toolRunner) runCall(n int, call llm.FunctionCall) (string, error) {
 		return note("You have read as much as one answer may."), nil
 	}
 	r.tools = appendNew(r.tools, call.Name)
-	r.cut = false
+	r.Truncated = false
 	lines, err := toolNamed(call.Name).run(r, args)
 	if hasStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge) {
 		return note("The arguments were refused: " + err.Error()), nil
@@ -149,16 +134,16 @@ func (r *toolRunner) runCall(n int, call llm.FunctionCall) (string, error) {
 	return r.encodeResults(lines), nil
 }
 
-// encodeResults encodes lines as JSON Lines up to the size limit, and records the included items in the
-// receipt.
+// encodeResults encodes lines as JSON Lines, and records the included items in the receipt. The assistant's context_bytes
+// setting limits the total size of all results.
 func (r *toolRunner) encodeResults(lines []resultItem) string {
 	slices.SortStableFunc(lines, func(a, b resultItem) int { return cmp.Compare(a.order, b.order) })
 	var out []byte
 	for _, l := range lines {
 		r.SourceNumber(&l.Quote)
 		encoded := encode(l)
-		if len(out)+len(encoded) > min(maxResultBytes, r.bytesLeft) {
-			r.cut = true
+		if len(out)+len(encoded) > min(assistants.MaxToolResultBytes, r.bytesLeft) {
+			r.Truncated = true
 			break
 		}
 		out = append(append(out, encoded...), '\n')
@@ -168,7 +153,7 @@ func (r *toolRunner) encodeResults(lines []resultItem) string {
 			r.RecordDataKind(pb.AnswerReceipt_NAMES)
 		}
 	}
-	if r.cut {
+	if r.Truncated {
 		r.Receipt.Partial = true
 		out = append(out, note("There may be more than this.")...)
 	}
@@ -187,7 +172,7 @@ func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, e
 	}
 	seen := map[key]bool{}
 	for _, w := range r.windows {
-		if args.Dialog != 0 && args.Dialog != w.dialog || !r.GrantValid(w.grant) {
+		if args.Dialog != 0 && args.Dialog != w.dialog || !r.GrantValid(w.Grant) {
 			continue
 		}
 		lines, err := of(w)
@@ -199,7 +184,7 @@ func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, e
 		for _, l := range lines {
 			if k := (key{l.Where.GetConversationId(), l.Where.GetSeq(), l.order}); l.Where == nil || !seen[k] {
 				l.Dialog = w.dialog
-				l.grant = w.grant.Id
+				l.grant = w.Grant.Id
 				seen[k] = true
 				all = append(all, l)
 			}
@@ -208,102 +193,15 @@ func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, e
 	return all, nil
 }
 
-// read returns the messages in w with the given seqs, or the latest messages if seqs is empty. It uses
-// Pipeline.Read, which must be the only source of text and names in tool results.
-func (r *toolRunner) read(w grantedRange, seqs []uint64) (*pb.ReadPassagesResponse, error) {
-	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes, Max: maxRead}
-	if len(seqs) == 0 {
-		req.Since = w.since
-		req.Before = w.before
-		req.Seqs = w.seqs
-	}
-	read, err := r.Read(req)
-	if err != nil {
-		return nil, err
-	}
-	within := slices.DeleteFunc(slices.Clone(read.Passages), func(p *pb.Passage) bool {
-		return p.At < w.since || w.before != 0 && p.At >= w.before || w.seqs != nil && !slices.Contains(w.seqs, p.Seq)
-	})
-	return &pb.ReadPassagesResponse{Name: read.Name, Passages: within, LeftOut: read.LeftOut, Partial: read.Partial}, nil
-}
-
-// quote converts passages to result items, newest first. The number of omitted messages is recorded only
-// in the receipt, because it could reveal to the model who used a search term.
-func (r *toolRunner) quote(w grantedRange, read *pb.ReadPassagesResponse) (lines []resultItem) {
-	r.Receipt.LeftOut += read.LeftOut
-	r.cut = r.cut || read.Partial
-	for _, p := range slices.Backward(read.Passages) {
-		lines = append(lines, resultItem{Quote: assistants.QuoteOf(w.conversation, read.Name, p), order: -p.At})
-	}
-	return lines
-}
-
-// messages implements search_messages. Individually granted messages and recent comments are few, so they
-// are filtered in memory instead of through the search index.
+// messages implements search_messages.
 func (r *toolRunner) messages(args arguments) ([]resultItem, error) {
-	words := strings.Fields(strings.ToLower(args.Words))
-	return r.each(args, func(w grantedRange) (found []resultItem, err error) {
-		var read *pb.ReadPassagesResponse
-		if len(words) == 0 || w.seqs != nil {
-			read, err = r.read(w, nil)
-		} else if found, err = r.search(w, args.Words); err == nil {
-			read, err = r.Read(&pb.ReadPassagesRequest{
-				ConversationId: w.conversation,
-				Since:          w.since,
-				Before:         w.before,
-				Comments:       true,
-				Bytes:          maxSearchedBytes,
-				Max:            maxRead,
-			})
+	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
+		found, err := r.Search(w.Range, args.Words)
+		for _, q := range found {
+			lines = append(lines, resultItem{Quote: q, order: -q.Time})
 		}
-		if err != nil {
-			return nil, err
-		}
-		return append(found, slices.DeleteFunc(r.quote(w, read), func(l resultItem) bool {
-			return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(l.Text), word) })
-		})...), nil
+		return lines, err
 	})
-}
-
-// search returns the messages in w that match words. It takes only seqs from the search results, and
-// fetches the text through read.
-func (r *toolRunner) search(w grantedRange, words string) ([]resultItem, error) {
-	// A matching comment would return its post, which may not match.
-	sought := &pb.SearchFilter{Words: words, Since: w.since, Before: w.before, WithoutComments: true}
-	return r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
-		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{
-			ConversationId: w.conversation,
-			Filter:         sought,
-			Limit:          pageFound,
-			Cursor:         cursor,
-		})
-		for _, f := range page.GetFound() {
-			seqs = append(seqs, f.Seq)
-		}
-		r.cut = r.cut || page.GetUnindexed() > 0
-		return seqs, page.GetCursor(), err
-	})
-}
-
-// readPages calls page repeatedly to list seqs, and returns a result item for each readable message.
-func (r *toolRunner) readPages(w grantedRange, page func(cursor string) (seqs []uint64, next string, _ error)) (lines []resultItem, _ error) {
-	for cursor, n := "", 0; n < maxPages && len(lines) < pageFound; n++ {
-		seqs, next, err := page(cursor)
-		read := &pb.ReadPassagesResponse{}
-		if err == nil && len(seqs) > 0 {
-			read, err = r.read(w, seqs)
-		}
-		if err != nil {
-			return nil, err
-		}
-		lines = append(lines, r.quote(w, read)...)
-		cursor = next
-		if cursor == "" {
-			return lines, nil
-		}
-	}
-	r.cut = true
-	return lines, nil
 }
 
 // dialogs implements list_dialogs. A direct conversation has no name, so it is identified by the other
@@ -314,25 +212,13 @@ func (r *toolRunner) dialogs(arguments) ([]resultItem, error) {
 		if listed[w.dialog] {
 			return nil, nil
 		}
-		read, err := r.read(w, nil)
-		if err != nil || len(read.Passages) == 0 {
+		s, err := r.Summarize(w.Range)
+		if err != nil || s.LastAt == 0 {
 			return nil, err
 		}
-		l := resultItem{Quote: assistants.Quote{Chat: read.Name}}
-		for _, p := range read.Passages {
-			l.order = min(l.order, -p.At)
-			if read.Name == "" && !p.Own {
-				l.Person = p.From
-			}
-		}
-		l.At = assistants.FormatTime(-l.order)
 		listed[w.dialog] = true
-		if w.seqs != nil || w.before != 0 { // The grant excludes newer messages, so omit the unread count.
-			return []resultItem{l}, nil
-		}
-		summary, err := assistants.Call[*pb.DialogSummaryResponse](r.As, &pb.DialogSummaryRequest{ConversationId: w.conversation, Count: true})
-		l.Unread = summary.GetUnread()
-		return []resultItem{l}, err
+		chat := assistants.Quote{Chat: s.Name, At: assistants.FormatTime(s.LastAt)}
+		return []resultItem{{Quote: chat, Person: s.Peer, Unread: s.Unread, order: -s.LastAt}}, nil
 	})
 }
 
@@ -341,10 +227,10 @@ func (r *toolRunner) dialogs(arguments) ([]resultItem, error) {
 func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
 		dates := map[uint64]*pb.MeetupItem{}
-		posts, err := r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
+		posts, err := r.ReadPages(w.Range, func(cursor string) (seqs []uint64, next string, _ error) {
 			page, err := assistants.Call[*pb.ListMeetupsResponse](r.As, &pb.ListMeetupsRequest{
-				ConversationId: w.conversation,
-				Limit:          pageFound,
+				ConversationId: w.Conversation,
+				Limit:          assistants.PageSize,
 				Once:           true,
 				Cursor:         cursor,
 			})
@@ -354,7 +240,8 @@ func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 			}
 			return seqs, page.GetCursor(), err
 		})
-		for _, l := range posts {
+		for _, q := range posts {
+			l := resultItem{Quote: q}
 			g := dates[l.Where.Seq]
 			l.Dates = nil
 			l.Starts = assistants.FormatTime(g.StartsAt)
@@ -374,8 +261,8 @@ func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 // profiles.
 func (r *toolRunner) people(args arguments) ([]resultItem, error) {
 	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
-		read, err := r.read(w, nil)
-		r.cut = r.cut || read.GetPartial()
+		read, err := r.ReadRange(w.Range, &pb.ReadPassagesRequest{})
+		r.Truncated = r.Truncated || read.GetPartial()
 		for _, p := range read.GetPassages() {
 			if p.Own || p.From == "" || !strings.HasPrefix(strings.ToLower(p.From), strings.ToLower(args.Name)) {
 				continue

@@ -41,14 +41,10 @@ func Call[Resp proto.Message](as Caller, req proto.Message) (Resp, error) {
 // immediately after reading it, because it could be deleted or become inaccessible during a delay. Only
 // CheckConsent is safe for concurrent use.
 type Pipeline struct {
+	Reader
 	Assistant *Assistant
-	Reviewer  *moderation.Reviewer
-	As        Caller
 
-	Strict  bool        // the asker is a minor
-	Grants  []*pb.Grant // the asker's grants at the time of Admit
-	Care    bool        // the question shows signs of self-harm
-	Receipt *pb.AnswerReceipt
+	Care    bool // the question shows signs of self-harm
 	Outcome pb.AssistantUse
 
 	w     *Worker
@@ -58,7 +54,7 @@ type Pipeline struct {
 
 // NewPipeline returns a pipeline for one question. Call Admit on it first.
 func (w *Worker) NewPipeline(a *Assistant, asker entity.Caller, as Caller) *Pipeline {
-	c := &Pipeline{Assistant: a, Reviewer: w.Reviewer(asker.Tenant), As: as, w: w, asker: asker}
+	c := &Pipeline{Reader: w.NewReader(asker.Tenant, as), Assistant: a, w: w, asker: asker}
 	c.clearReceipt()
 	return c
 }
@@ -111,13 +107,6 @@ func (pl *Pipeline) Rules() (rules []string) {
 		rules = append(rules, rulesOfCare)
 	}
 	return rules
-}
-
-// RecordDataKind records in the receipt that a category of data is sent to the model.
-func (pl *Pipeline) RecordDataKind(field pb.AnswerReceipt_Field) {
-	if i, had := slices.BinarySearch(pl.Receipt.Fields, field); !had {
-		pl.Receipt.Fields = slices.Insert(pl.Receipt.Fields, i, field)
-	}
 }
 
 // CheckConsent returns ErrWithdrawn if the user has withdrawn consent, or a grant that the question uses.

@@ -10,7 +10,27 @@ import (
 
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
+	"kith.example/internal/llm/moderation"
 )
+
+// A Reader reads messages for a model within a user's grants, and records them in a receipt. It serves one question, or
+// one tool call of an agent. It is not safe for concurrent use.
+type Reader struct {
+	Reviewer *moderation.Reviewer
+	As       Caller
+	Strict   bool        // the user is a minor
+	Grants   []*pb.Grant // the user's grants when the question or call was admitted
+	Receipt  *pb.AnswerReceipt
+	// Truncated is set when a read or search of a Range may have missed messages.
+	Truncated bool
+
+	now func() time.Time
+}
+
+// NewReader returns a Reader without grants, and with an empty receipt.
+func (w *Worker) NewReader(tenant entity.Tenant, as Caller) Reader {
+	return Reader{Reviewer: w.Reviewer(tenant), As: as, Receipt: &pb.AnswerReceipt{}, now: func() time.Time { return w.node.Now() }}
+}
 
 // A Quote is the JSON form of a message in a prompt. The model receives no other information about the
 // message.
@@ -24,14 +44,15 @@ type Quote struct {
 	Text      string       `json:"text,omitempty"`
 	IsComment bool         `json:"is_comment,omitempty"`
 	CommentOn int          `json:"comment_on,omitempty"` // source number of the parent post, if it is in the prompt
-	Dates     []occurrence `json:"event_dates,omitempty"`
+	Dates     []Occurrence `json:"event_dates,omitempty"`
 	Zone      string       `json:"zone,omitempty"`
 
 	Where *pb.AnswerSource `json:"-"` // nil if the line does not quote a message
+	Time  int64            `json:"-"` // At in Unix milliseconds
 }
 
-// occurrence is one date of a meetup, in the meetup's time zone.
-type occurrence struct {
+// An Occurrence is one date of a meetup, in the meetup's time zone.
+type Occurrence struct {
 	Starts    string `json:"starts"`
 	Ends      string `json:"ends"`
 	CalledOff bool   `json:"cancelled,omitempty"`
@@ -46,6 +67,7 @@ func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
 		At:    FormatTime(p.At),
 		Text:  p.Text,
 		Zone:  p.Zone,
+		Time:  p.At,
 		Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq},
 	}
 	q.IsComment = p.Thread != 0
@@ -54,7 +76,7 @@ func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
 	}
 	for _, d := range p.Dates {
 		zone := cmp.Or(entity.Zone(p.Zone), time.UTC)
-		q.Dates = append(q.Dates, occurrence{formatTimeIn(d.StartsAt, zone), formatTimeIn(d.EndsAt, zone), d.Cancelled})
+		q.Dates = append(q.Dates, Occurrence{formatTimeIn(d.StartsAt, zone), formatTimeIn(d.EndsAt, zone), d.Cancelled})
 	}
 	return q
 }
@@ -84,8 +106,8 @@ func ReadsOf(g *pb.Grant) (reads []*pb.ReadPassagesRequest) {
 
 // GrantValid reports whether g is still unexpired. A single-use grant remains valid for the question that
 // consumed it.
-func (pl *Pipeline) GrantValid(g *pb.Grant) bool {
-	return g.Once || pl.w.node.Now().UnixMilli() < g.Until
+func (r *Reader) GrantValid(g *pb.Grant) bool {
+	return g.Once || r.now().UnixMilli() < g.Until
 }
 
 // Read returns the requested messages that the model is currently allowed to see. Apart from the chat
@@ -93,47 +115,47 @@ func (pl *Pipeline) GrantValid(g *pb.Grant) bool {
 //
 // req.Bytes and req.Max must be set. Comments are returned after posts. Posts and comments each get half
 // of the limits, plus any share that the other leaves unused.
-func (pl *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
-	for _, g := range pl.Grants {
-		if pl.GrantValid(g) {
+func (r *Reader) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
+	for _, g := range r.Grants {
+		if r.GrantValid(g) {
 			req.Grants = append(req.Grants, g.Id)
 		}
 	}
-	read, err := Call[*pb.ReadPassagesResponse](pl.As, req)
+	read, err := Call[*pb.ReadPassagesResponse](r.As, req)
 	if err == nil && read.Discussed {
-		err = pl.addComments(req, read)
+		err = r.addComments(req, read)
 	}
 	if err != nil {
 		return nil, err
 	}
 	// Omit forbidden messages rather than rejecting the question. Otherwise, one message could disable the
 	// assistant for a whole chat.
-	leaveOut(read, func(p *pb.Passage) bool { return pl.forbids(p.Text) })
-	read.Name = pl.unlessForbidden(read.Name)
+	leaveOut(read, func(p *pb.Passage) bool { return r.forbids(p.Text) })
+	read.Name = r.unlessForbidden(read.Name)
 	for _, p := range read.Passages {
-		p.From = pl.unlessForbidden(p.From)
+		p.From = r.unlessForbidden(p.From)
 	}
 	return read, nil
 }
 
 // forbids reports whether the tenant's local moderation rules block text.
-func (pl *Pipeline) forbids(text string) bool { return pl.Reviewer.Forbids(text, pl.Strict) }
+func (r *Reader) forbids(text string) bool { return r.Reviewer.Forbids(text, r.Strict) }
 
 // unlessForbidden returns name, or "" if the moderation rules block it.
-func (pl *Pipeline) unlessForbidden(name string) string {
-	if pl.forbids(name) {
+func (r *Reader) unlessForbidden(name string) string {
+	if r.forbids(name) {
 		return ""
 	}
 	return name
 }
 
-func (pl *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
+func (r *Reader) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
 	rest := proto.CloneOf(req)
 	bytes := bytesOf(posts.Passages)
 	rest.Comments = true
 	rest.Bytes = max(1, req.Bytes/2, req.Bytes-bytes)
 	rest.Max = max(1, req.Max/2, req.Max-uint32(len(posts.Passages)))
-	comments, err := Call[*pb.ReadPassagesResponse](pl.As, rest)
+	comments, err := Call[*pb.ReadPassagesResponse](r.As, rest)
 	if err != nil {
 		return err
 	}
@@ -165,25 +187,32 @@ func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
 
 // SourceNumber sets q.Source to the message's number in the receipt, or to the next unused number if it
 // has not been cited yet. It also sets q.CommentOn.
-func (pl *Pipeline) SourceNumber(q *Quote) {
+func (r *Reader) SourceNumber(q *Quote) {
 	if q.Where != nil {
-		q.Source = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1)
-		q.CommentOn = pl.sourceOf(q.Where.ParentId, q.Where.Post)
+		q.Source = cmp.Or(r.sourceOf(q.Where.ConversationId, q.Where.Seq), len(r.Receipt.Sources)+1)
+		q.CommentOn = r.sourceOf(q.Where.ParentId, q.Where.Post)
 	}
 }
 
 // sourceOf returns a message's 1-based number in the receipt, or 0 if it has not been cited.
-func (pl *Pipeline) sourceOf(in, seq uint64) int {
-	return 1 + slices.IndexFunc(pl.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
+func (r *Reader) sourceOf(in, seq uint64) int {
+	return 1 + slices.IndexFunc(r.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
 }
 
 // Cite records in the receipt that q is sent to the model. Call SourceNumber on q immediately before.
-func (pl *Pipeline) Cite(q Quote) {
-	if q.Source > len(pl.Receipt.Sources) {
-		pl.Receipt.Sources = append(pl.Receipt.Sources, q.Where)
+func (r *Reader) Cite(q Quote) {
+	if q.Source > len(r.Receipt.Sources) {
+		r.Receipt.Sources = append(r.Receipt.Sources, q.Where)
 	}
-	pl.RecordDataKind(pb.AnswerReceipt_MESSAGES)
+	r.RecordDataKind(pb.AnswerReceipt_MESSAGES)
 	if q.From != "" || strings.Contains(q.Text, "@") {
-		pl.RecordDataKind(pb.AnswerReceipt_NAMES)
+		r.RecordDataKind(pb.AnswerReceipt_NAMES)
+	}
+}
+
+// RecordDataKind records in the receipt that a category of data is sent to the model.
+func (r *Reader) RecordDataKind(field pb.AnswerReceipt_Field) {
+	if i, had := slices.BinarySearch(r.Receipt.Fields, field); !had {
+		r.Receipt.Fields = slices.Insert(r.Receipt.Fields, i, field)
 	}
 }
