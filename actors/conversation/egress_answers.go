@@ -20,9 +20,11 @@ const maxQuoted = 400
 // half of the lowest step_reads.
 const maxQuotedMessages = 1000
 
-// IsAnswer reports whether a message is an assistant's answer, or a copy of one. A message that an agent has sent is also
-// labeled as generated, but follows the rules for its author's own messages.
-func IsAnswer(sent *pb.MessageSent) bool { return sent.Generated != nil && !sent.Generated.Agent }
+// IsAnswer reports whether a message is an assistant's answer, or a copy of one. A message that a user's or the app's agent
+// has sent is also labeled as generated, but follows the rules for its author's own messages.
+func IsAnswer(sent *pb.MessageSent) bool {
+	return sent.Generated != nil && !sent.Generated.Agent && !sent.Generated.External
+}
 
 // quotedAuthorsFunc returns the authors whose text the assistant answer at seq may quote.
 type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
