@@ -44,6 +44,7 @@ const chunks = {
     'identity/diagnostics',
   ],
   assistant: ['automation/assistant', 'messaging/catchup'],
+  agents: ['automation/agents'],
   nearby: ['location/nearby', 'location/live', 'location/map', 'location/towns'],
   tribes: ['community/tribes', 'community/feed', 'community/albums', 'community/meetups'],
   cases: [

@@ -43,8 +43,8 @@ type Config struct {
 	// SecurityContact is where to report a vulnerability in this server: a URL that starts with "mailto:", "https://"
 	// or "tel:". It is published at /.well-known/security.txt (RFC 9116). Default: none.
 	SecurityContact string `toml:"security_contact"`
-	// LinkSecret revokes all invite links and calendar addresses when you set or change it. Use at least 32 random
-	// characters, and the same value on all nodes. See /docs/backups#encryption-at-rest. Default: none.
+	// LinkSecret revokes all invite links, calendar addresses and agents' tokens when you set or change it. Use at least 32
+	// random characters, and the same value on all nodes. See /docs/backups#encryption-at-rest. Default: none.
 	LinkSecret string `toml:"link_secret"`
 	// Region is where this server stores data, as shown to users, such as "China" or "EU". If it is set, all
 	// cluster nodes, buckets and data processors must declare theirs (see /docs/configure#keep-data-in-one-region). Default: none.

@@ -14,7 +14,8 @@ import (
 
 // readOnlyRoutes names the routes whose GET and HEAD requests store nothing.
 var readOnlyRoutes = []string{
-	"bot_file", "calendar", "docs", "index", "methods", "models", "models/", "page", "payment_return", "processors", "public_pages",
+	"bot_file", "calendar", "docs", "index", "methods", "models", "models/", "oauth_authorize", "oauth_metadata",
+	"page", "payment_return", "processors", "public_pages",
 }
 
 // routeExemptions explains what bounds each other route that the test does not call. A key is a method and a path, or
@@ -26,6 +27,11 @@ var routeExemptions = map[string]string{
 	"doctor":    "stores nothing",
 	"gifs":      "stores nothing",
 	"map_tiles": "stores nothing",
+
+	"mcp":            "calls Agents.Record and Agents.Send with a device, so the budgets apply",
+	"oauth_register": "stores nothing",
+	"oauth_token":    "signs an approved agent in; an exempt command",
+	"oauth_revoke":   "deletes",
 
 	"HEAD /v1/uploads/{ref}":                   "resumes an accepted upload",
 	"PATCH /v1/uploads/{ref}":                  "continues an accepted upload, whose whole size counts toward the quota",

@@ -33,6 +33,7 @@ func (d *driver) runErasures(steps int) {
 		d.writeCanaryReports(who, messages)
 		d.writeCanaryMeetups(who)
 		d.writeCanaryFile(who)
+		d.writeCanaryAgent(who)
 		d.submit(who, "Accounts.SetIdleDays", &pb.SetIdleDaysRequest{Days: 730}) // Random calls reach it once in hundreds of runs.
 		all = append(all, who)
 		growing = append(growing, d.writeCanaryQuestions(who))

@@ -49,8 +49,8 @@ import (
 // A call accepts these arguments:
 //
 //	req=ID         sets the request ID
-//	as=NAME        saves the reply's conversation_id, call_id, campaign_id, case_id, token, ref, pack_id or query_id
-//	               as $NAME, or the ID of the first of its cases or sanctions
+//	as=NAME        saves the reply's conversation_id, call_id, campaign_id, case_id, token, ref, pack_id, query_id
+//	               or agent_id as $NAME, or the ID of the first of its cases or sanctions
 //	hold           delays this call's tells until the next call without hold
 //	unknown=FIELD  adds an unknown field to the message in FIELD
 //

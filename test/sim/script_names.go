@@ -28,7 +28,7 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	name := "$" + arg.Vals[0]
 	m := reply.ProtoReflect()
 	for _, field := range []protoreflect.Name{
-		"conversation_id", "call_id", "campaign_id", "case_id", "cases", "sanctions", "token", "order_id", "pack_id", "query_id", "ref",
+		"conversation_id", "call_id", "campaign_id", "case_id", "cases", "sanctions", "token", "order_id", "pack_id", "query_id", "ref", "agent_id",
 	} {
 		switch fd := m.Descriptor().Fields().ByName(field); {
 		case fd == nil || !m.Has(fd):

@@ -23,6 +23,7 @@ import './community/feed/feature.tsx';
 import './users/people/feature.tsx';
 import './users/start/feature.tsx';
 import './automation/assistant/feature.tsx';
+import './automation/agents/feature.tsx';
 import './automation/bots/feature.tsx';
 import './automation/inline/feature.tsx';
 import './messaging/catchup/feature.tsx';

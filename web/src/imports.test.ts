@@ -13,7 +13,7 @@ const areas = {
   identity: ['import', 'diagnostics', 'legal', 'accounts'],
   users: ['profiles', 'people', 'start'],
   community: ['feed', 'albums', 'meetups', 'tribes'],
-  automation: ['assistant', 'bots', 'inline', 'translate'],
+  automation: ['agents', 'assistant', 'bots', 'inline', 'translate'],
   billing: ['ads', 'payments', 'premium', 'sponsored'],
   chats: ['rooms', 'dialogs', 'groups', 'folders', 'public'],
   location: ['live', 'nearby', 'towns', 'map'],

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { threads } from './store/threads.ts';
 
 export type Route =
-  | { at: 'chats'; stickers?: string; reset?: string; scanned?: string[] } // See e2ee/encryption/links.tsx.
+  | { at: 'chats'; stickers?: string; reset?: string; agent?: string; scanned?: string[] } // See e2ee/encryption/links.tsx.
   | {
       at: 'chat';
       conversation: number;
@@ -45,6 +45,7 @@ const read = (): Route => {
   if (at === 't' && conversation && b === 'reports') return { at: 'staff', page: c ?? '', tribe: conversation };
   if (at === 'reset') return { at: 'chats', reset: a };
   if (at === 'people-activity') return { at: 'people', who: '', activity: true };
+  if (at === 'connect-agent') return { at: 'chats', agent: a };
   if (at === 'stickers') return { at: 'chats', stickers: a };
   if (at === 'invite' && a) return { at, link: a };
   if (at === 'public') return { at, username: '' };

@@ -62,7 +62,7 @@ func addReadingTool[In, Out any](server *mcp.Server, tool *mcp.Tool, run func(*t
 	addTool(server, tool, func(ctx context.Context, rq *agentRequest, in In) (out Out, _ error) {
 		as := func(req proto.Message) (proto.Message, error) {
 			if ctx.Err() != nil {
-				return nil, entity.ErrOverloaded
+				return nil, entity.ErrServerOverloaded
 			}
 			return rq.call(req)
 		}

@@ -101,6 +101,9 @@ export const MessageRow = memo(function MessageRow(props: RowProps) {
             </Label>
           )}
           {message.event?.body.forwarded && <Label small>{strings.forwarded}</Label>}
+          {message.event?.body.generated?.agent && (
+            <Label small>{strings.viaAgent(message.event.body.generated.provider ?? '')}</Label>
+          )}
           {message.event?.body.reply_to ? <Quote message={message} /> : null}
           {isDeleted && <Label small>{strings.deletedMessage}</Label>}
           {!isDeleted && (props.renderMessage ? props.renderMessage(message, content) : content)}

@@ -38,6 +38,7 @@ export const defaultStrings = {
   edited: 'edited',
   imported: 'Imported',
   forwarded: 'Forwarded',
+  viaAgent: (name: string) => `via ${name}`,
   deletedMessage: 'Deleted message',
   showSpoiler: 'Show spoiler',
   receipts: { pending: 'Sending', sent: 'Sent', delivered: 'Delivered', read: 'Read' },

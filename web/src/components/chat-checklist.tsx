@@ -17,11 +17,12 @@ interface ChatChecklistProps {
   initial?: readonly number[]; // An existing selection. If it is set, the user can also select nothing.
   action: string | ((ids: readonly number[]) => string);
   below?: (ids: readonly number[]) => ComponentChildren; // Shown between the list and the button.
+  cancel?: ComponentChildren; // Shown beside the button.
   done: (ids: readonly number[]) => void;
 }
 
 /** ChatChecklist is a searchable form for selecting chats. */
-export function ChatChecklist({ among, initial, action, below, done }: ChatChecklistProps) {
+export function ChatChecklist({ among, initial, action, below, cancel, done }: ChatChecklistProps) {
   const query = useSignal('');
   const to = useSignal(initial ?? []);
   const words = wordsOf(query.value);
@@ -83,6 +84,7 @@ export function ChatChecklist({ among, initial, action, below, done }: ChatCheck
       {!shown.length && <p class="soft">{t.nothingFound}</p>}
       {below?.(to.value)}
       <footer class="form-actions">
+        {cancel}
         <button class="button main" disabled={!to.value.length && !initial}>
           {typeof action === 'string' ? action : action(to.value)}
         </button>

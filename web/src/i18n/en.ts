@@ -199,7 +199,7 @@ export const en = {
   imported: 'Imported',
   importedName: (name: string) => `${name} (imported)`,
   originalTime: (date: string) => `Original time: ${date}`,
-  viaBot: (bot: string) => `via @${bot}`,
+  via: (name: string) => `via ${name}`,
   forwardedFrom: (name: string) => `Forwarded from ${name}`,
   reacted: (emoji: string, n: number) => `${emoji}, ${n}`,
   reactWith: (emoji: string) => `React with ${emoji}`,

@@ -198,7 +198,7 @@ export const ru: Text = {
   imported: 'Импорт',
   importedName: (name) => `${name} (импорт)`,
   originalTime: (date) => `Исходное время: ${date}`,
-  viaBot: (bot) => `через @${bot}`,
+  via: (name) => `через ${name}`,
   forwardedFrom: (name) => `Переслано от ${name}`,
   reacted: (emoji, n) => `${emoji}, ${n}`,
   reactWith: (emoji) => `Реакция ${emoji}`,

@@ -189,7 +189,7 @@ export const zh: Text = {
   imported: '已导入',
   importedName: (name) => `${name} (已导入)`,
   originalTime: (date) => `原始时间：${date}`,
-  viaBot: (bot) => `通过 @${bot}`,
+  via: (name) => `通过 ${name}`,
   forwardedFrom: (name) => `转发自${name}`,
   reacted: (emoji, n) => `${emoji}，${n}`,
   reactWith: (emoji) => `回应 ${emoji}`,

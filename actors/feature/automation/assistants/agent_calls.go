@@ -1,7 +1,6 @@
 package assistants
 
 import (
-	"encoding/hex"
 	"slices"
 
 	"kith.example/actors/conversation"
@@ -119,8 +118,7 @@ func agentSend(tx *entity.Tx, req *pb.AgentSendRequest) (*pb.AgentSendResponse, 
 	if err != nil {
 		return nil, err
 	}
-	id := tx.KeyedHash("agent message", entity.JoinCursor(tx.Self().ID, tx.Head().Seq))
-	label := &pb.Generated{Provider: access.Name, Id: hex.EncodeToString(id[:8]), Ending: pb.Generated_COMPLETE, Agent: true}
+	label := &pb.Generated{Provider: access.Name, Id: generatedID(tx, tx.Head().Seq+1), Ending: pb.Generated_COMPLETE, Agent: true}
 	message := &pb.MessageSent{Content: content, Generated: label}
 	if err := conversation.SetReply(tx, message, &pb.Reply{Seq: req.ReplyTo}); err != nil {
 		return nil, err

@@ -38,7 +38,7 @@ func ended(v *entity.View, req *pb.AnswerEndingRequest) (*pb.AnswerEndingRespons
 	resp := &pb.AnswerEndingResponse{Ending: pb.Generated_DROPPED}
 	looked := 0
 	v.MessagesBefore(v.Head().Seq+1, func(e *entity.Event) bool {
-		if sent, ok := e.Body.(*pb.MessageSent); ok && sent.Generated != nil && sent.ReplyTo == req.Question {
+		if sent, ok := e.Body.(*pb.MessageSent); ok && conversation.IsAnswer(sent) && sent.ReplyTo == req.Question {
 			resp.Ending = sent.Generated.Ending
 			return false
 		}

@@ -100,7 +100,7 @@ func readable(v *entity.View, seq uint64) (*pb.OpenAnswer, error) {
 			return a, nil
 		}
 	}
-	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil {
+	if _, message, err := conversation.Message(v, seq); err != nil || !conversation.IsAnswer(message) || message.Forwarded != nil {
 		return nil, errAnswerNotFound.With(seq)
 	}
 	return nil, nil

@@ -66,6 +66,7 @@ chatScreens.add(
 assistantQuestions.add(async (grant, question) => (await withStrings(import('./ask.ts'))).askAbout(grant, question));
 
 generatedContents.add((conversation, message) => {
+  if (message.body.generated?.agent) return; // It is plain text, and has no receipt in the chat.
   const Generated = answersModule()?.GeneratedMessage;
   return Generated && <Generated conversation={conversation} message={message} />;
 });

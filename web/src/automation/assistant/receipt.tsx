@@ -101,7 +101,8 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
   );
 }
 
-function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabIndex?: number }) {
+/** Source is a list item that links to a message in a receipt. */
+export function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabIndex?: number }) {
   const { conversation_id = 0, seq = 0 } = source;
   const inside = async () =>
     find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;

@@ -49,7 +49,7 @@ function UsageLog() {
   const { items, end } = usePagedQuery(
     async (cursor) => {
       const { uses = [], cursor: next } = await call('Assistants.Usage', { cursor });
-      return { items: uses, cursor: next };
+      return { items: uses.filter(({ use }) => !use?.agent_tool), cursor: next };
     },
     (page) => page.items,
     undefined,

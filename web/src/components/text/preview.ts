@@ -21,7 +21,7 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (!c) return t.cannotSee;
   if (meetupOf(message)) return `${t.event}: ${meetupOf(message)}`;
   if (message.generated?.notice) return t.noAnswer; // The notice is untranslated and may mention self-harm.
-  if (message.generated)
+  if (message.generated && !message.generated.agent)
     return c.text?.text?.replace(/^.*<\/think>\s*|\*\*|#{2,6} | ?\[\d+\]/gs, '').replaceAll('\n', ' ') ?? '';
   const text = maskSpoilers(textOf(c)).replaceAll('\n', ' ');
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : text;

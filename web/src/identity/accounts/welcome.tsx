@@ -40,7 +40,7 @@ const failed = (error: unknown) =>
   show({ title: strings.notSignedIn, description: errorMessage(error), others: [back()] });
 
 /** The routes that users share as links, except one-time invitations. A new user returns to such a route. */
-const sharedRoute = /^#\/(@|(c|t|people|stickers)\/|invite\/(?!once-))/;
+const sharedRoute = /^#\/(@|(c|t|people|stickers|connect-agent)\/|invite\/(?!once-))/;
 
 const signedIn = signal<Session | undefined>(undefined);
 

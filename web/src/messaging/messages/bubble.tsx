@@ -141,7 +141,8 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       )}
       {imported?.forwarded_from && <span class="from">{t.forwardedFrom(imported.forwarded_from)}</span>}
       {imported?.original_at && <span class="from">{t.originalTime(formatDateTime(imported.original_at))}</span>}
-      {body.via_bot && <span class="from">{t.viaBot(botUsername(body.via_bot))}</span>}
+      {body.via_bot && <span class="from">{t.via(`@${botUsername(body.via_bot)}`)}</span>}
+      {body.generated?.agent && <span class="from">{t.via(body.generated.provider!)}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
       {featureContent ? (
         featureContent

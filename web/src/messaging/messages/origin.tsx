@@ -39,7 +39,7 @@ export function Origin({ of: { forwarded, generated, imported }, inline }: { of:
       {made && (
         <span>
           <Icon name="ask" small />
-          {t.generated}{' '}
+          {t.generated} {typeof generated === 'object' && generated.agent && `${t.via(generated.provider!)} `}
         </span>
       )}
     </span>

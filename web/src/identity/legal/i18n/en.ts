@@ -110,6 +110,10 @@ export const en = {
       description:
         'Sends counts of app starts, errors and screen views to this server. Only totals are stored, without your name or messages.',
     },
+    agents: {
+      name: 'Connected agents',
+      description: 'Lets the AI agents that you connect read the chats you choose. Turning this off disconnects them.',
+    },
     improve_assistants: {
       name: 'Help improve assistants',
       description: 'Saves your questions and their answers. Turning this off deletes the saved text.',

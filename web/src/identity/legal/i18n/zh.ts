@@ -77,6 +77,10 @@ export const zh: Strings = {
       name: '崩溃和使用情况报告',
       description: '向本服务器发送启动、错误和页面浏览的次数。仅保存汇总数据，不含你的姓名或消息。',
     },
+    agents: {
+      name: '已连接的智能体',
+      description: '允许你连接的 AI 智能体读取你选择的聊天。关闭后将断开连接。',
+    },
     improve_assistants: {
       name: '帮助改进助手',
       description: '在提问记录中保存问答内容。关闭后将删除已保存的内容。',

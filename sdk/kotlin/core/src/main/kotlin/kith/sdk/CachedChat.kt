@@ -147,7 +147,7 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
 
     private fun mentionsMe(body: MessageSent): Boolean {
         val inGroup = dialog.info.type == Conversation.Type.GROUP
-        if (inGroup && body.repliedBy == me && !body.hasGenerated()) return true
+        if (inGroup && body.repliedBy == me && (!body.hasGenerated() || body.generated.agent)) return true
         return !body.hasForwarded() &&
             body.content.plainText.entitiesList.any { (it.type == "mention" && it.value == me) || (inGroup && it.type == "mention_all") }
     }
