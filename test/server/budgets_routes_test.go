@@ -28,7 +28,7 @@ var routeExemptions = map[string]string{
 	"gifs":      "stores nothing",
 	"map_tiles": "stores nothing",
 
-	"mcp":            "calls Agents.Record and Agents.Send with a device, so the budgets apply",
+	"mcp":            "TestMCP_BudgetsApplyToAgents",
 	"oauth_register": "stores nothing",
 	"oauth_token":    "signs an approved agent in; an exempt command",
 	"oauth_revoke":   "deletes",

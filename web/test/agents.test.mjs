@@ -17,7 +17,10 @@ async function startAgent(origin) {
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   const redirect_uri = `http://127.0.0.1:${listener.address().port}/back`;
   const post = async (path, body, headers) => (await fetch(origin + path, { method: 'POST', body, headers })).json();
-  const { client_id } = await post('/oauth/register', JSON.stringify({ client_name: 'Scout', redirect_uris: [redirect_uri] }));
+  const { client_id } = await post(
+    '/oauth/register',
+    JSON.stringify({ client_name: 'Scout', redirect_uris: [redirect_uri] }),
+  );
   const code_challenge = createHash('sha256').update(verifier).digest('base64url');
   const query = { response_type: 'code', client_id, redirect_uri, code_challenge, code_challenge_method: 'S256' };
   const authorize = await fetch(`${origin}/oauth/authorize?${new URLSearchParams(query)}`, { redirect: 'manual' });

@@ -91,6 +91,21 @@ func (c *toolCall) chats(id string) ([]assistants.Range, error) {
 	return ranges, nil
 }
 
+// each calls read for every chat. It skips a chat that the user can no longer read, or that does not support the read, so that
+// one chat cannot make a tool useless.
+func each(chats []assistants.Range, read func(assistants.Range) error) error {
+	for _, w := range chats {
+		err := read(w)
+		if err == nil {
+			continue
+		}
+		if code := entity.Public(err).Code; len(chats) == 1 || code != entity.NotFound && code != entity.Denied {
+			return err
+		}
+	}
+	return nil
+}
+
 // chatID is a string, because models and JSON parsers round large numbers.
 func chatID(w assistants.Range) string { return strconv.FormatUint(w.Conversation, 10) }
 

@@ -78,10 +78,10 @@ type chatList struct {
 
 func listChats(c *toolCall, _ struct{}) (chatList, error) {
 	out := chatList{Chats: []chat{}}
-	for _, w := range c.Ranges() {
+	err := each(c.Ranges(), func(w assistants.Range) error {
 		s, err := c.Summarize(w)
 		if err != nil {
-			return out, err
+			return err
 		}
 		c.useGrant(w)
 		item := chat{ChatID: chatID(w), Name: cmp.Or(s.Name, s.Peer), Unread: s.Unread, CanSend: w.Grant.Write, lastAt: s.LastAt}
@@ -92,9 +92,10 @@ func listChats(c *toolCall, _ struct{}) (chatList, error) {
 			c.RecordDataKind(pb.AnswerReceipt_NAMES)
 		}
 		out.Chats = append(out.Chats, item)
-	}
+		return nil
+	})
 	slices.SortStableFunc(out.Chats, func(a, b chat) int { return cmp.Compare(b.lastAt, a.lastAt) })
-	return out, nil
+	return out, err
 }
 
 type messageList struct {
@@ -117,15 +118,13 @@ func catchUp(c *toolCall, in catchUpInput) (messageList, error) {
 	if len(chats) == 1 {
 		limit = maxMessages
 	}
-	for _, w := range chats {
+	err = each(chats, func(w assistants.Range) error {
 		page, _, err := readPage(c, w, &pb.ReadPassagesRequest{Unread: true, Max: limit})
-		if err != nil {
-			return out, err
-		}
 		out.Messages = append(out.Messages, page...)
-	}
+		return err
+	})
 	out.More = c.Truncated
-	return out, nil
+	return out, err
 }
 
 type readInput struct {
@@ -186,14 +185,15 @@ func searchMessages(c *toolCall, in searchInput) (messageList, error) {
 		quote assistants.Quote
 	}
 	var hits []hit
-	for _, w := range chats {
+	err = each(chats, func(w assistants.Range) error {
 		found, err := c.Search(w, in.Query)
-		if err != nil {
-			return out, err
-		}
 		for _, q := range found {
 			hits = append(hits, hit{w, q})
 		}
+		return err
+	})
+	if err != nil {
+		return out, err
 	}
 	slices.SortStableFunc(hits, func(a, b hit) int { return cmp.Compare(b.quote.Time, a.quote.Time) })
 	limit := int(min(cmp.Or(in.Limit, defaultMessages), maxMessages))

@@ -25,7 +25,9 @@ const mentions = ({ content, forwarded }: MessageSent, user: string, group: bool
 
 /** countsAsMention reports whether a message adds to a user's unread mentions. In a group, so does a reply to them. */
 export const countsAsMention = (body: MessageSent, user: string, group: boolean) =>
-  Boolean(mentions(body, user, group) || (group && body.replied_by === user && (!body.generated || body.generated.agent)));
+  Boolean(
+    mentions(body, user, group) || (group && body.replied_by === user && (!body.generated || body.generated.agent)),
+  );
 
 /** isMissedCall reports whether a call ended before anyone answered or declined it. */
 export const isMissedCall = ({ outcome }: CallRecord = {}) =>

@@ -78,7 +78,8 @@ for (const [mode, word, path] of [
   test(`the TypeScript client signs in, refreshes, finds a message and replies, with ${mode} negotiation`, async () => {
     const question = await ask(word);
     const saved = {};
-    const transport = () => new StreamableHTTPClientTransport(new URL(origin + path), { authProvider: memoryProvider(saved) });
+    const transport = () =>
+      new StreamableHTTPClientTransport(new URL(origin + path), { authProvider: memoryProvider(saved) });
     const client = new Client({ name: 'interop', version: '1' }, { versionNegotiation: { mode } });
     await assert.rejects(client.connect(transport()), UnauthorizedError);
     await transport().finishAuth((await approve(saved.url.href, question)).searchParams);
@@ -100,7 +101,9 @@ test('the Python client signs in, finds a message and replies', { timeout: 120_0
   const question = await ask('guillemot');
   const script = fileURLToPath(new URL('agent.py', import.meta.url));
   const address = `http://localhost:${server.port}/mcp`;
-  const agent = spawn('python3', [script, address, 'guillemot', 'On the cliff'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const agent = spawn('python3', [script, address, 'guillemot', 'On the cliff'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   t.after(() => agent.kill());
   const exited = once(agent, 'exit');
   const [url] = await Promise.race([once(createInterface(agent.stdout), 'line'), exited]);

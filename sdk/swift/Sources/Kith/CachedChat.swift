@@ -176,7 +176,7 @@ final class CachedChat {
 
     private func mentionsMe(_ message: Message) -> Bool {
         let inGroup = info.type == .group
-        if inGroup && message.body.repliedBy.exact == me && message.body.generated == nil { return true }
+        if inGroup && message.body.repliedBy.exact == me && message.body.generated?.agent != false { return true }
         if message.body.forwarded != nil { return false }
         return message.content.formattedText.entities.contains {
             ($0.type == "mention" && $0.value.exact == me) || (inGroup && $0.type == "mention_all")

@@ -7,6 +7,7 @@ import { serverUrl } from '../../api/platform.ts';
 import { call } from '../../api/socket.ts';
 import { ChatChecklist } from '../../components/chat-checklist.tsx';
 import { formatDateTime, formatList, t } from '../../i18n/index.ts';
+import { isMinor } from '../../store/age.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { useQuery } from '../../store/queries.ts';
 import { dialog } from '../../store/state.ts';
@@ -37,7 +38,7 @@ export function AgentSettings(): VNode {
             <Copy text={serverAddress()} />
           </li>
         )}
-        {list && !list.available && <li class="soft">{strings.adultsOnly}</li>}
+        {list && !list.available && <li class="soft">{isMinor() ? strings.adultsOnly : strings.unavailable}</li>}
       </Rows>
       {list?.agents?.map((agent) => (
         <Agent key={agent.agent_id} agent={agent} />

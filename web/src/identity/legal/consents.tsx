@@ -28,7 +28,9 @@ const ofNearby = ({ purpose }: ConsentItem) =>
   purpose === nearby || purpose === encountersPurpose || purpose === 'interests';
 const forAdults = (c: ConsentItem) =>
   ofNearby(c) ||
-  ['listed_page', 'recommendations', 'browsing_recommendations', 'improve_assistants', 'agents'].includes(c.purpose ?? '');
+  ['listed_page', 'recommendations', 'browsing_recommendations', 'improve_assistants', 'agents'].includes(
+    c.purpose ?? '',
+  );
 
 /** WardPurposes renders a switch for each purpose that a guardian can allow for a child. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (

@@ -4,7 +4,8 @@ export const en = {
   // Approval
   connectTitle: 'Connect an agent',
   asks: (account: string) => `wants to use your account, ${account}. Choose the chats that it can read.`,
-  goesTo: (host: string) => `Access goes to ${host}. The agent chose its own name, so continue only if you trust this site.`,
+  goesTo: (host: string) =>
+    `Access goes to ${host}. The agent chose its own name, so continue only if you trust this site.`,
   goesToDevice: (host: string) =>
     `Access goes to a program on this device (${host}). Any program can use this name, so continue only if you’ve just started connecting it.`,
   maySend: 'Allow sending messages',
@@ -17,6 +18,7 @@ export const en = {
   adultsOnly: 'Only adults can connect agents.',
 
   // Settings
+  unavailable: 'This server doesn’t allow connecting agents.',
   howToConnect: 'To connect an AI agent, add this address to it as an MCP server.',
   reads: 'Can read',
   readsAndSends: 'Can read and send',

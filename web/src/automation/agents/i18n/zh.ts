@@ -5,15 +5,18 @@ export const zh: Strings = {
   connectTitle: '连接智能体',
   asks: (account) => `请求使用你的账号（${account}）。请选择允许它读取的聊天。`,
   goesTo: (host) => `访问权限将授予 ${host}。名称由智能体自行填写，请仅在信任该网站时继续。`,
-  goesToDevice: (host) => `访问权限将授予本设备上的程序（${host}）。任何程序都可以使用这个名称，请仅在你刚刚发起连接时继续。`,
+  goesToDevice: (host) =>
+    `访问权限将授予本设备上的程序（${host}）。任何程序都可以使用这个名称，请仅在你刚刚发起连接时继续。`,
   maySend: '允许发送消息',
   maySendDescription: (name) => `它将以你的名义发送，并标注“通过 ${name}”。`,
-  consent: '你同意将这些聊天中的历史消息和新消息提供给该智能体及其 AI 服务商。加密聊天无法共享。你可以在设置中断开连接。',
+  consent:
+    '你同意将这些聊天中的历史消息和新消息提供给该智能体及其 AI 服务商。加密聊天无法共享。你可以在设置中断开连接。',
   allow: '允许',
   deny: '拒绝',
   returning: '已连接，正在返回智能体…',
   adultsOnly: '只有成年人可以连接智能体。',
 
+  unavailable: '此服务器不允许连接智能体。',
   howToConnect: '如需连接 AI 智能体，请在其中将此地址添加为 MCP 服务器。',
   reads: '可读取',
   readsAndSends: '可读取和发送',
