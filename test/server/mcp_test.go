@@ -237,7 +237,7 @@ func TestMCP_PagesAndCatchesUp(t *testing.T) {
 func TestMCP_UsesEveryKindOfChat(t *testing.T) {
 	f := newAgentFixture(t)
 	chats := []string{f.OpenDirect(t).String(), f.club.String()}
-	for method, request := range map[string]string{"Saved.Open": `{}`, "Channels.Create": `{"name":"News"}`, "Tribes.Create": `{"name":"Paddlers"}`} {
+	for method, request := range map[string]string{"SavedMessages.Open": `{}`, "Channels.Create": `{"name":"News"}`, "Tribes.Create": `{"name":"Paddlers"}`} {
 		chats = append(chats, f.decode(f.call("ann", method, "%s", request)).ConversationID.String())
 	}
 	session := f.connect(true)
@@ -326,9 +326,12 @@ func (c oauthClient) signIn() agentReply {
 
 const listChatsCall = `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"list_chats"}}`
 
+func agentHeaders(token string) []string {
+	return []string{"Authorization", "Bearer " + token, "Content-Type", "application/json", "Accept", "application/json, text/event-stream"}
+}
+
 func (f *agentFixture) post(token, body string, fields ...string) servertest.Response {
-	fields = append(fields, "Authorization", "Bearer "+token, "Content-Type", "application/json", "Accept", "application/json, text/event-stream")
-	return f.send(http.MethodPost, f.HTTPURL()+"/mcp", body, fields...)
+	return f.send(http.MethodPost, f.HTTPURL()+"/mcp", body, append(agentHeaders(token), fields...)...)
 }
 
 func TestMCP_RefusesInvalidAuthorization(t *testing.T) {
@@ -422,18 +425,46 @@ func TestMCP_BudgetsApplyToAgents(t *testing.T) {
 	wantContains(t, "a receipt", f.tool(session, "list_chats", `{}`), "daily storage limit")
 }
 
+func TestMCP_AnyProcessOfClusterServesAgent(t *testing.T) {
+	t.Parallel()
+	const publicURL = "https://chat.example.com"
+	a, b := startTwoSets(t, append([]string{"public_url=" + publicURL}, withAssistant...)...)
+	g := a.startGateway(t, "g", a.inviteGateways(t))
+	f := &agentFixture{testServer: a, t: t}
+	f.setUp()
+	c := f.register()
+	f.testServer = b
+	code := f.approve(c.authorizeURL("resource", publicURL+"/mcp"), true).Get("code")
+	f.testServer = a
+	token := f.decode(c.exchange(code).Want(t, 200, "").Text).AccessToken
+	post := func(base, tool, arguments string) servertest.Response {
+		body := fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":%q,"arguments":{"chat_id":"%s"%s}}}`, tool, f.club, arguments)
+		return f.send(http.MethodPost, base+"/mcp", body, agentHeaders(token)...)
+	}
+	processes := []string{a.HTTPURL(), b.HTTPURL(), g.httpURL()}
+	for i, base := range processes {
+		post(base, "send_message", fmt.Sprintf(`,"text":"hello %d"`, i)).Want(t, 200, "message_id")
+		post(base, "read_messages", "").Want(t, 200, fmt.Sprint("hello ", i))
+	}
+	f.call("ann", "Agents.Disconnect", `{"agent_id":%q}`, f.agentID())
+	for _, base := range processes {
+		post(base, "read_messages", "").Want(t, 401, "")
+	}
+}
+
 func TestMCP_RestoreDoesNotReconnectAgent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	settings := append([]string{"backup.dir=" + t.TempDir(), "public_url=https://chat.example.com"}, withAssistant...)
-	f := newAgentFixture(t, settings[:2]...)
+	backups, publicURL := "backup.dir="+t.TempDir(), "public_url=https://chat.example.com" // The port changes with each server.
+	f := newAgentFixture(t, backups, publicURL)
+	settings := append([]string{publicURL}, withAssistant...)
 	c := f.register()
 	signIn := func() agentReply {
 		return f.decode(c.exchange(f.approve(c.authorizeURL("resource", "https://chat.example.com/mcp"), true).Get("code")).Want(t, 200, "").Text)
 	}
 	kept, reused, disconnected := signIn(), signIn(), signIn()
-	restorer := &restoreFixture{testServer: f.testServer, settings: settings}
+	restorer := &restoreFixture{testServer: f.testServer, settings: append([]string{backups}, settings...)}
 	restorer.awaitBackups(t, 1)
 	at := restorer.mark(t)
 	f.call("ann", "Agents.Disconnect", `{"agent_id":%q}`, f.agentID())
@@ -449,6 +480,6 @@ func TestMCP_RestoreDoesNotReconnectAgent(t *testing.T) {
 	f.post(kept.AccessToken, listChatsCall).Want(t, 200, f.club.String())
 	c.refresh(kept.RefreshToken).Want(t, 200, "")
 
-	f.testServer = startServer(t, f.restoreIncompletely(t, saved), settings[1:]...) // A backup without its log may lack a disconnection.
+	f.testServer = startServer(t, f.restoreIncompletely(t, saved), settings...) // A backup without its log may lack a disconnection.
 	f.post(kept.AccessToken, listChatsCall).Want(t, 401, "")
 }

@@ -44,9 +44,9 @@ async function startAgent(origin) {
   };
 }
 
-browserTest('agents: a user approves an agent, reads its receipts and disconnects it', async (fixture) => {
+browserTest('agents: a user signs in, approves an agent, reads its receipts and disconnects it', async (fixture) => {
   fixture.server = await Server.start('assistants.sage.url=http://127.0.0.1:9/v1', 'assistants.sage.model=unused');
-  const ann = await fixture.person('Ann', { reducedMotion: 'reduce', viewport: { width: 390, height: 800 } });
+  const ann = await fixture.signedOutDevice(await fixture.apiUser('Ann'));
   const bob = await fixture.apiUser('Bob');
   const chat_id = String(await fixture.group('Sunday paddle', ann, bob));
   await fixture.group('Family', ann, bob);
@@ -61,8 +61,11 @@ browserTest('agents: a user approves an agent, reads its receipts and disconnect
   };
 
   const agent = await startAgent(`http://127.0.0.1:${fixture.server.port}`);
-  await page.goto('about:blank');
+  await page.setViewportSize({ width: 390, height: 800 });
+  await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.goto(`${ann.link.url}/${agent.route}`);
+  await page.locator('.sign-in').waitFor();
+  await page.goto(ann.signInLink());
   await sheet.getByText('Scout wants to use your account, Ann.').waitFor();
   await sheet.getByText('a program on this device (127.0.0.1)').waitFor();
   await sheet.getByText('Sunday paddle').click();
@@ -81,7 +84,7 @@ browserTest('agents: a user approves an agent, reads its receipts and disconnect
   await check('label');
 
   await page.goto(`${ann.link.url}/#/settings/agents`);
-  const card = page.getByRole('region', { name: 'Scout' });
+  const card = page.getByRole('list', { name: 'Scout' });
   await card.getByText('Sunday paddle').waitFor();
   await page.getByText('Read 1 message').click();
   await page.getByRole('list', { name: 'Activity' }).getByText('Who brings the tow line?').waitFor();

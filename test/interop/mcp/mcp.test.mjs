@@ -28,7 +28,7 @@ async function ask(word) {
   const { conversation_id } = await bob('Groups.Create', { request_id: word, name: word, join_rule: 'OPEN' });
   await ann('Groups.Join', { request_id: word, conversation_id });
   const content = { text: { text: `Who has seen the ${word}?` } };
-  const { seq } = await bob('Messages.Send', { request_id: word, conversation_id, content });
+  const { seq } = await bob('Messages.Send', { request_id: 'question', conversation_id, content });
   await eventually(async () => (await ann('Search.Within', { conversation_id, filter: { words: word } })).found);
   return { conversation_id, seq };
 }

@@ -70,11 +70,11 @@ function Agent({ agent }: { agent: AgentItem }): VNode {
       </Sheet>
     ));
   return (
-    <section aria-label={name}>
+    <>
       <h2 class="agent-row" dir="auto">
         {name}
       </h2>
-      <Rows>
+      <ul class="card rows" aria-label={name}>
         <li class="agent-row">
           <RowLabel
             name={write ? strings.readsAndSends : strings.reads}
@@ -95,8 +95,8 @@ function Agent({ agent }: { agent: AgentItem }): VNode {
             {strings.disconnect}
           </button>
         </li>
-      </Rows>
-    </section>
+      </ul>
+    </>
   );
 }
 
