@@ -26,7 +26,7 @@ var unrestricted = map[string]string{
 	"Accounts":        "CancelDelete Delete Export SetIdleDays StopExport",
 	"Ads":             "AddAudience Create Delete Edit Pay Refresh",
 	"Ages":            "Declare Report",
-	"Agents":          "Disconnect SetChats",
+	"Agents":          "Approve Disconnect SetChats",
 	"Albums":          "Add Caption Change Create Remove",
 	"Apps":            "AddCallback Create Delete Link Refresh RemoveCallback ReplayCallbacks RotateSecret Set SetRenewal Subscribe",
 	"Assistants":      "Confirm Grant Revoke Stop",
