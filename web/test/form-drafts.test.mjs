@@ -354,3 +354,44 @@ browserTest("form drafts: chosen members, a report's reason and an import's name
   await afterBack(openReport, () => button(sheet, /^Spam/).click());
   await sheet.getByRole('heading', { name: /^Spam/ }).waitFor();
 });
+
+browserTest(
+  'form drafts: the forward sheet keeps its chats and its comment through Back and a reload',
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    const group = await fixture.group('Paddlers', ann, bob);
+    await bob.says(talk, 'High tide at six');
+    const sheet = ann.page.getByRole('dialog');
+    const comment = sheet.getByLabel('Add a comment');
+    await ann.chooses('Forward', 'High tide at six');
+    await sheet.getByText('Paddlers').click();
+    await comment.fill('Be on time');
+    await ann.page.goBack();
+    await sheet.waitFor({ state: 'detached' });
+    await reloadOnceStored(ann, 'Be on time');
+    await ann.chooses('Forward', 'High tide at six');
+    await until('Be on time', () => comment.inputValue());
+    await button(sheet, 'Forward').click();
+    await until(true, async () =>
+      JSON.stringify(await bob.call('Messages.History', { conversation_id: group })).includes('Be on time'),
+    );
+  },
+);
+
+browserTest('form drafts: they and the stored polls end with a chat that was lost while offline', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.group('Paddlers', bob, ann);
+  await bob.call('Polls.Create', { conversation_id, request_id: 'poll', question: 'When?', options: ['Six', 'Nine'] });
+  await bob.says(conversation_id, 'High tide at six');
+  await ann.opens('Paddlers');
+  await ann.chooses('Forward', 'High tide at six');
+  await ann.page.getByLabel('Add a comment').fill('Be on time');
+  const stored = async () => (await ann.storedData()).match(/Be on time|"voters"|"votes"/g)?.length ?? 0;
+  await until(true, async () => (await stored()) >= 2);
+  await ann.page.keyboard.press('Escape');
+
+  ann.link.cut();
+  await bob.call('Groups.Remove', { conversation_id, user_id: ann.id });
+  ann.link.restore();
+  await until(0, stored);
+});

@@ -108,8 +108,12 @@ function forUnreadCount(event: Event): Event {
 const lacksContent = (event: Event) => event.type === 'Stub' || (event.type === 'MessageEdited' && !event.body.message);
 
 /** applyToDialog applies a live event, and advances `appliedThrough` if nothing is missing. */
-function applyToDialog(d: dialog.Dialog, event: Event, me: string): dialog.Dialog {
-  const next = dialog.applyEvent(d, event, me);
+function applyToDialog(d: dialog.Dialog, event: Event, me: string, people: People): dialog.Dialog {
+  const isBlocked =
+    event.type === 'MessageSent' &&
+    dialog.countsAsMention(event.body, me, true) &&
+    Boolean(people.person(event.by ?? '').blocked);
+  const next = dialog.applyEvent(d, event, me, isBlocked);
   const { appliedThrough = Infinity } = d;
   const isNext = event.seq! > appliedThrough && !followsGap(event, appliedThrough);
   return isNext && !lacksContent(event) ? { ...next, appliedThrough: event.seq } : next;
@@ -291,7 +295,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     const overtaken =
       event.type === 'MessageSent' && event.seq! <= headOf(conversation) && beginsAfter(current.value, event.seq!); // A sync has already moved the log past this message.
     if (!overtaken) changeLog(conversation, (part) => trim(conversation, apply(part, event)));
-    updateDialog(conversation, (d) => applyToDialog(d, event, me.value));
+    updateDialog(conversation, (d) => applyToDialog(d, event, me.value, people));
     if (event.type === 'MessageEdited' && !event.body.message) refetchEdited(conversation, event.body.seq!);
     if (syncTriggers.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large))
       scheduleSync(); // A Stub needs a sync to learn whether the user can see the post.
@@ -301,7 +305,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   function applyEncrypted(conversation: number, event: Event) {
     hooks.onEncryptedEvent?.(event, conversation);
     updateDialog(conversation, (d) =>
-      withLocal(applyToDialog(d, forUnreadCount(event), me.value), localDialogs.get(conversation)),
+      withLocal(applyToDialog(d, forUnreadCount(event), me.value, people), localDialogs.get(conversation)),
     );
     if (syncTriggers.has(event.type)) scheduleSync();
   }
@@ -539,7 +543,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     const hasGap = reset || skipsEvents || (more && (!events[0] || followsGap(events[0], appliedThrough)));
     let synced: dialog.Dialog = { ...item, appliedThrough: through };
     for (const event of newer)
-      synced = applyToDialog(synced, encrypted.has(id) ? forUnreadCount(event) : event, me.value);
+      synced = applyToDialog(synced, encrypted.has(id) ? forUnreadCount(event) : event, me.value, people);
     dialogs.value = new Map(dialogs.value).set(id, withLocal(synced, localDialogs.get(id)));
     if (encrypted.has(id)) {
       if (reset || more || events.length) hooks.onMissedEvents?.(); // In case its live events were missed.
