@@ -311,7 +311,13 @@ func (c oauthClient) authorizeURL(changes ...string) string {
 }
 
 func (c oauthClient) exchange(code string, changes ...string) servertest.Response {
-	form := url.Values{"grant_type": {"authorization_code"}, "client_id": {c.id}, "code": {code}, "code_verifier": {c.verifier}, "redirect_uri": {agentCallback}}
+	form := url.Values{
+		"grant_type":    {"authorization_code"},
+		"client_id":     {c.id},
+		"code":          {code},
+		"code_verifier": {c.verifier},
+		"redirect_uri":  {agentCallback},
+	}
 	return c.send(http.MethodPost, c.HTTPURL()+"/oauth/token", withChanges(form, changes))
 }
 

@@ -55,14 +55,23 @@ type Service struct {
 func (s *Service) Mount(h *httpapi.Server) error {
 	s.http = h
 	s.handler = newHandler()
-	post := []string{fasthttp.MethodPost}
+	post := func(path, name string, serve func(*httpapi.Exchange, site) *httpapi.Problem) httpapi.Route {
+		return httpapi.Route{
+			Path:         path,
+			Name:         name,
+			Methods:      []string{fasthttp.MethodPost},
+			MaxBodyBytes: maxFormBytes,
+			Serve:        s.withSite(serve),
+			WriteError:   writeOAuthError,
+		}
+	}
 	routes := []httpapi.Route{
 		{Path: resourceMetadataPath + mcpPath, Name: "oauth_metadata", Serve: s.withSite(serveResourceMetadata)},
 		{Path: serverMetadataPath + mcpPath, Name: "oauth_metadata", Serve: s.withSite(serveServerMetadata)},
 		{Path: authorizePath, Name: "oauth_authorize", Serve: s.withSite(s.serveAuthorize)},
-		{Path: registerPath, Name: "oauth_register", Methods: post, MaxBodyBytes: maxFormBytes, Serve: s.withSite(s.serveRegister), WriteError: writeOAuthError},
-		{Path: tokenPath, Name: "oauth_token", Methods: post, MaxBodyBytes: maxFormBytes, Serve: s.withSite(s.serveToken), WriteError: writeOAuthError},
-		{Path: revokePath, Name: "oauth_revoke", Methods: post, MaxBodyBytes: maxFormBytes, Serve: s.withSite(s.serveRevoke), WriteError: writeOAuthError},
+		post(registerPath, "oauth_register", s.serveRegister),
+		post(tokenPath, "oauth_token", s.serveToken),
+		post(revokePath, "oauth_revoke", s.serveRevoke),
 		{
 			Path:         mcpPath,
 			Name:         "mcp",

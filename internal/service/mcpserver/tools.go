@@ -64,7 +64,7 @@ func newServer(mayWrite bool) *mcp.Server {
 
 type chat struct {
 	ChatID        string `json:"chat_id"`
-	Name          string `json:"name,omitempty" jsonschema:"The name of a group, or the first name of the other user. Absent until the chat has a message that you can read."`
+	Name          string `json:"name,omitempty" jsonschema:"Of the group or the other user. Absent until you can read a message there."`
 	LastMessageAt string `json:"last_message_at,omitempty"`
 	Unread        uint32 `json:"unread"`
 	CanSend       bool   `json:"can_send"`
@@ -213,7 +213,7 @@ type sendInput struct {
 	ChatID    string `json:"chat_id" jsonschema:"A chat from list_chats."`
 	Text      string `json:"text" jsonschema:"Plain text, without Markdown."`
 	ReplyTo   uint64 `json:"reply_to,omitempty" jsonschema:"The message_id of the message to reply to."`
-	RequestID string `json:"request_id,omitempty" jsonschema:"A unique string of up to 64 bytes. Repeating a call with the same value sends no second message. Never retry a call without it."`
+	RequestID string `json:"request_id,omitempty" jsonschema:"Unique, up to 64 bytes. A retry with the same value sends nothing new. Never retry without it."`
 }
 
 type sentMessage struct {
