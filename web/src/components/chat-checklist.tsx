@@ -18,11 +18,12 @@ interface ChatChecklistProps {
   chosen?: Signal<readonly number[]>; // Holds the selection instead, as for a draft. Only the chats in `among` count.
   action: string | ((ids: readonly number[]) => string);
   below?: (ids: readonly number[]) => ComponentChildren; // Shown between the list and the button.
+  cancel?: ComponentChildren; // Shown beside the button.
   done: (ids: readonly number[]) => void;
 }
 
 /** ChatChecklist is a searchable form for selecting chats. */
-export function ChatChecklist({ among, initial, chosen, action, below, done }: ChatChecklistProps) {
+export function ChatChecklist({ among, initial, chosen, action, below, cancel, done }: ChatChecklistProps) {
   const query = useSignal('');
   const own = useSignal(initial ?? []);
   const ids = chosen?.value.filter((id) => among.some((d) => d.conversation_id === id)) ?? own.value;
@@ -85,6 +86,7 @@ export function ChatChecklist({ among, initial, chosen, action, below, done }: C
       {!shown.length && <p class="soft">{t.nothingFound}</p>}
       {below?.(ids)}
       <footer class="form-actions">
+        {cancel}
         <button class="button main" disabled={!ids.length && !initial}>
           {typeof action === 'string' ? action : action(ids)}
         </button>
