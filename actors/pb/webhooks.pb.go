@@ -460,7 +460,7 @@ type MessagesUnread struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Unread         uint32                 `protobuf:"varint,2,opt,name=unread,proto3" json:"unread,omitempty"` // The chat's unread count at delivery time. Only the webhook receives it.
 	// The last unread MessageSent that is not from a blocked user. Only the webhook receives it. It is absent for a
-	// message request or a discreet chat, whose text must not appear in notifications.
+	// message request or a discreet chat, whose text must not appear in notifications, and for a thread.
 	Last          *Event `protobuf:"bytes,3,opt,name=last,proto3" json:"last,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -950,7 +950,7 @@ func (x *ShowUnreadResponse) GetSetting() *WebhookSetting {
 type ShowWebhookRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Zero requests only the setting.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1178,8 +1178,8 @@ type WebhookSetting struct {
 	ParentId      uint64                 `protobuf:"varint,2,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`         // A thread's tribe or page, or a group's tribe.
 	Post          uint64                 `protobuf:"varint,3,opt,name=post,proto3" json:"post,omitempty"`                                 // For a thread, the seq of its post.
 	Readers       Readers_Kind           `protobuf:"varint,4,opt,name=readers,proto3,enum=kith.v1.Readers_Kind" json:"readers,omitempty"` // Who can read the post. For a thread, this refers to its parent post.
-	ExternalId    string                 `protobuf:"bytes,5,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`    // As in ChatDetails. Absent in a thread.
-	CustomType    string                 `protobuf:"bytes,6,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`    // As in ChatDetails. Absent in a thread.
+	ExternalId    string                 `protobuf:"bytes,5,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`    // As in ChatDetails. A thread has its parent's.
+	CustomType    string                 `protobuf:"bytes,6,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`    // As in ChatDetails. A thread has its parent's.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -71,7 +71,7 @@ type DescribeAgentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name that the agent has chosen. Nobody has verified it.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The host that receives the authorization code, or the URL scheme of an app. Always show it.
+	// The host that receives the authorization code. Always show it.
 	RedirectHost string `protobuf:"bytes,2,opt,name=redirect_host,json=redirectHost,proto3" json:"redirect_host,omitempty"`
 	// Whether the code goes to a program on the user's device, which can claim any name.
 	Local bool `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`

@@ -880,7 +880,7 @@ func (x *DialogInfo) GetDetails() *ChatDetails {
 // DialogState is the state of a conversation for one member.
 type DialogState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The last message that the member may see.
+	// The last message that the member may see. It is revoked only if the latest 100 all are.
 	Last *Event `protobuf:"bytes,1,opt,name=last,proto3" json:"last,omitempty"`
 	// Number of unread messages; 9,999 means 9,999 or more.
 	Unread uint32 `protobuf:"varint,2,opt,name=unread,proto3" json:"unread,omitempty"`

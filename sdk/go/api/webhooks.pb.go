@@ -480,7 +480,7 @@ type MessagesUnread struct {
 	// The chat's unread count at delivery time. Only the webhook receives it.
 	Unread uint32 `protobuf:"varint,2,opt,name=unread,proto3" json:"unread,omitempty"`
 	// The last unread MessageSent that is not from a blocked user. Only the webhook receives it. It is absent for a
-	// message request or a discreet chat, whose text must not appear in notifications.
+	// message request or a discreet chat, whose text must not appear in notifications, and for a thread.
 	Last          *Event `protobuf:"bytes,3,opt,name=last,proto3" json:"last,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -547,9 +547,9 @@ type WebhookSetting struct {
 	Post uint64 `protobuf:"varint,3,opt,name=post,proto3" json:"post,omitempty"`
 	// Who can read the post. For a thread, this refers to its parent post.
 	Readers Readers_Kind `protobuf:"varint,4,opt,name=readers,proto3,enum=kith.api.v1.Readers_Kind" json:"readers,omitempty"`
-	// As in ChatDetails. Absent in a thread.
+	// As in ChatDetails. A thread has its parent's.
 	ExternalId string `protobuf:"bytes,5,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
-	// As in ChatDetails. Absent in a thread.
+	// As in ChatDetails. A thread has its parent's.
 	CustomType    string `protobuf:"bytes,6,opt,name=custom_type,json=customType,proto3" json:"custom_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

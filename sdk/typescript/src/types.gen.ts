@@ -4893,7 +4893,7 @@ export interface DescribeAgentRequest {
 export interface DescribeAgentResponse {
   /** The name that the agent has chosen. Nobody has verified it. */
   name?: string;
-  /** The host that receives the authorization code, or the URL scheme of an app. Always show it. */
+  /** The host that receives the authorization code. Always show it. */
   redirect_host?: string;
   /** Whether the code goes to a program on the user's device, which can claim any name. */
   local?: boolean;
@@ -6548,7 +6548,7 @@ export interface DialogInfo {
 
 /** DialogState is the state of a conversation for one member. */
 export interface DialogState {
-  /** The last message that the member may see. */
+  /** The last message that the member may see. It is revoked only if the latest 100 all are. */
   last?: Event;
   /** Number of unread messages; 9,999 means 9,999 or more. */
   unread?: number;
@@ -15161,7 +15161,7 @@ export interface MessagesUnread {
   unread?: number;
   /**
    * The last unread MessageSent that is not from a blocked user. Only the webhook receives it. It is absent for a
-   * message request or a discreet chat, whose text must not appear in notifications.
+   * message request or a discreet chat, whose text must not appear in notifications, and for a thread.
    */
   last?: Event;
 }
@@ -15175,9 +15175,9 @@ export interface WebhookSetting {
   post?: number;
   /** Who can read the post. For a thread, this refers to its parent post. */
   readers?: ReadersKind;
-  /** As in ChatDetails. Absent in a thread. */
+  /** As in ChatDetails. A thread has its parent's. */
   external_id?: string;
-  /** As in ChatDetails. Absent in a thread. */
+  /** As in ChatDetails. A thread has its parent's. */
   custom_type?: string;
 }
 

@@ -107,7 +107,7 @@ func readable(v *entity.View, seq uint64) (*pb.OpenAnswer, error) {
 		}
 	}
 	// The content is absent if the message was edited after the caller left.
-	if _, message, err := conversation.Message(v, seq); err != nil || !conversation.IsAnswer(message) || message.Forwarded != nil || message.Content == nil {
+	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil || message.Content == nil {
 		return nil, errAnswerNotFound.With(seq)
 	}
 	return nil, nil

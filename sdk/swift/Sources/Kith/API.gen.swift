@@ -4081,7 +4081,7 @@ extension API {
 
     /// DialogState is the state of a conversation for one member.
     public struct DialogState: Codable, Equatable, Sendable {
-        /// The last message that the member may see.
+        /// The last message that the member may see. It is revoked only if the latest 100 all are.
         @Indirect public var last: Event?
         /// Number of unread messages; 9,999 means 9,999 or more.
         public var unread: Int
@@ -12748,7 +12748,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "5aa37971b05636c7"
+    static let schemaVersion = "0cd75a02691ef9da"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
