@@ -97,8 +97,9 @@ func storeAgentCall(tx *entity.Tx, use *pb.AssistantUse) {
 	user.RecordQuotaUsage(tx, agentQuota, user.DailyQuota(max(1, agentCallsPerDay.Of(tx))), 1)
 }
 
-// agentSend runs the same checks and hooks as Messages.Send. Unlike that method, it asks the user's entity, so that no
-// message is sent after a revocation.
+// agentSend runs the same checks and hooks as Messages.Send. Unlike that method, it asks the user's entity, so that a
+// revoked agent cannot start to send. The answer is reused when the Step runs again after the tenant's message check, so a
+// message that is being checked can still be sent after a revocation, for at most the check's timeout.
 func agentSend(tx *entity.Tx, req *pb.AgentSendRequest) (*pb.AgentSendResponse, error) {
 	access, err := entity.Ask[*pb.AgentAccessResponse](tx, &pb.AgentAccessRequest{AgentId: req.AgentId, ConversationId: tx.Self().ID})
 	switch {

@@ -38,7 +38,9 @@ const (
 var agentPurpose = policy.NewPurpose("agents", 1, "to let the AI agents that you connect read the chats that you choose", offersAgents{})
 
 var agentCallsPerDay = policy.NewInt("agent_calls_per_day", 2000, policy.Setting[int]{Unit: "calls", Min: 0, Max: 100_000,
-	About: "limits the tool calls that a user's agents can make at /mcp per day. Each call stores a receipt. Zero disables the MCP server."})
+	Profiles: map[string]int{"embedded": 0},
+	About: "limits the tool calls that a user's agents can make at /mcp per day. Each call stores a receipt. Zero disables the MCP server. " +
+		"The embedded profile disables it because an agent outlives the backend's token that approved it."})
 
 var agents = entity.TableBy[pb.AgentKey]()
 
@@ -196,11 +198,15 @@ func isConnected(v entity.Viewer, a *pb.Agent) bool {
 	return isUnexpired(v, a.Until) && (time.UnixMilli(a.ConnectedAt).Unix() > cutoff || cutoff > v.Now().Unix())
 }
 
-// requireAgent returns the agent with the given ID, if it may act for the caller.
+// requireAgent returns the agent with the given ID, if it may act for the caller. An error with the code Restricted
+// means that the agent is still connected, and may act again later.
 func requireAgent(v entity.Viewer, id string) (pb.AgentKey, *pb.Agent, error) {
 	key, a := findAgent(v, id)
-	if a == nil || requireAgentOwner(v) != nil || user.ProviderSessionEnded(v) {
+	if a == nil || requireAgentOwner(v) != nil {
 		return key, nil, ErrAgentNotConnected
+	}
+	if user.ProviderSessionEnded(v) {
+		return key, nil, errAgentPaused
 	}
 	if unmet := user.Required(v); unmet != nil {
 		return key, nil, unmet
@@ -337,6 +343,19 @@ func onDialogLeft(tx *entity.Tx, left *pb.DialogLeft) error {
 func onDeviceSignedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	if !out.Replaced && !out.Voluntary {
 		disconnect(tx, func(_ pb.AgentKey, a *pb.Agent) bool { return out.DeviceId == "" || a.Device == out.DeviceId })
+	}
+	return nil
+}
+
+// onCredentialsChanged disconnects all agents when the user gets a new password. An intruder can approve an agent and then
+// sign out, which leaves no device for the owner to sign out. Recovery and reset links sign out all other devices, so
+// onDeviceSignedOut covers them.
+func onCredentialsChanged(tx *entity.Tx, _ *pb.CredentialsChanged) error {
+	isNew := func(method pb.Credential_Method) bool {
+		return user.Credential(tx, method).GetAddedAt() == tx.Now().UnixMilli() // The event does not name the method.
+	}
+	if isNew(pb.Credential_PASSWORD) || isNew(pb.Credential_SECOND_PASSWORD) {
+		disconnect(tx, everyAgent)
 	}
 	return nil
 }

@@ -86,6 +86,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Query(checkAgentChat),
 	entity.After(onDialogLeft),
 	entity.After(onDeviceSignedOut),
+	entity.After(onCredentialsChanged),
 	entity.Before(beforeRecognizeDevice),
 	entity.Query(authenticateAgent),
 	entity.Query(agentAccess),

@@ -128,20 +128,23 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	switch {
 	case visits:
 		addPassages(v, nil, req, public(v, req.Seqs), resp)
+	case req.Comments && len(req.Seqs) == 1:
+		return readThreadPage(v, req)
 	case len(req.Seqs) > 0:
 		addPassages(v, me, req, chosen(v, req.Seqs), resp)
 	case req.Comments:
 		readComments(v, req, below, resp)
 	case conversation.IsThread(v):
-		found, looked := latest(v, below, req.Since, maxComments)
+		found, looked, next := latestAfter(v, 0, below, req.Since, maxComments)
 		resp.Partial = looked > maxComments
+		resp.NextBeforeSeq = next
 		resp.Cost = uint32(looked + addPassages(v, me, req, found, resp))
 	default:
 		most := max(defaultScanned, budgetOf(req).messages)
 		found, looked, next := latestAfter(v, readThrough(v, me, req), below, req.Since, most)
 		resp.Partial = looked > most
 		resp.NextBeforeSeq = next
-		resp.Discussed = !req.Unread && hasComments(v, below)
+		resp.Discussed = !req.Unread && req.BeforeSeq == 0 && hasComments(v, below) // A page lists its threads instead.
 		addPassages(v, me, req, found, resp)
 	}
 	if req.BeforeSeq == 0 {
@@ -151,7 +154,52 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // Former members must not see a newer name.
 		resp.Name = conversation.Of(v).Name
 	}
+	if req.BeforeSeq > 0 && len(req.Seqs) == 0 && !req.Comments && !req.Unread {
+		resp.Passages = append(resp.Passages, threadsOfPage(v, req.Since, resp.NextBeforeSeq, below)...)
+	}
 	return resp, nil
+}
+
+// threadsOfPage returns a passage with only Thread and Post for each readable message in [from, below) that has a thread,
+// oldest first. That includes the messages that the page omits, such as a photo without a caption.
+func threadsOfPage(v *entity.View, since int64, from, below uint64) (threads []*pb.Passage) {
+	if !hasComments(v, below) {
+		return nil
+	}
+	scope := v.ReadScope(v.Caller())
+	for e := range conversation.ScanIntervals(v, scope, below) {
+		if e.Seq < from || e.At < since {
+			break
+		}
+		if conversation.Commented.Has(v, pb.CommentedPostKey{Seq: e.Seq}) && v.Visible(e, scope) != nil {
+			threads = append(threads, &pb.Passage{Thread: v.ThreadNumber(v.Self().ID, e.Seq), Post: e.Seq})
+		}
+	}
+	slices.Reverse(threads)
+	return threads
+}
+
+// readThreadPage returns the comments on the message req.Seqs[0]. BeforeSeq and NextBeforeSeq are seqs of its thread.
+func readThreadPage(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
+	root := req.Seqs[0]
+	readable := v.ReadScope(v.Caller()).Allows(root) && (!req.ForAll || allReadThread(v, root))
+	if !readable || !conversation.Commented.Has(v, pb.CommentedPostKey{Seq: root}) {
+		return &pb.ReadPassagesResponse{}, nil
+	}
+	one := proto.CloneOf(req)
+	one.ConversationId = v.ThreadNumber(v.Self().ID, root)
+	one.Comments = false
+	one.Seqs = nil
+	page, err := entity.Ask[*pb.ReadPassagesResponse](v, one)
+	if err != nil {
+		return nil, err
+	}
+	page = proto.CloneOf(page)
+	for _, p := range page.Passages {
+		p.Thread = one.ConversationId
+		p.Post = root
+	}
+	return page, nil
 }
 
 // readThrough returns the seq of the last message that req skips as read, or 0.

@@ -52,6 +52,8 @@ var (
 		"you can connect at most {limit} agents; disconnect one first")
 	errTooManyAgentChats = entity.DefineError(entity.TooLarge, "too_many_agent_chats",
 		"an agent can have access to at most {limit} chats")
+	errAgentPaused = entity.DefineError(entity.Restricted, "agent_paused",
+		"this agent is paused until its user signs in again")
 	errAgentReadOnly = entity.DefineError(entity.Denied, "agent_read_only",
 		"the agent is not allowed to send messages")
 	errAgentQuotaExceeded = entity.DefineError(entity.TooLarge, "agent_quota_exceeded",

@@ -107,7 +107,8 @@ func readable(v *entity.View, seq uint64) (*pb.OpenAnswer, error) {
 		}
 	}
 	// The content is absent if the message was edited after the caller left.
-	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil || message.Content == nil {
+	_, message, err := conversation.Message(v, seq)
+	if err != nil || message.Generated == nil || message.Generated.Agent || message.Forwarded != nil || message.Content == nil {
 		return nil, errAnswerNotFound.With(seq)
 	}
 	return nil, nil

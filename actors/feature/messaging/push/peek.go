@@ -218,6 +218,9 @@ func readMessage(v *entity.View, seq uint64, scope entity.ReadScope) *pushable {
 	if m.text == "" {
 		m.text, m.phrase = preview(sent.Content)
 	}
+	if sent.Generated.GetAgent() && m.text != "" { // The label has no words, because only the phrase is translated.
+		m.text = oneLine("🤖 "+sent.Generated.Provider+": "+m.text, maxTextChars)
+	}
 	return m
 }
 
